@@ -223,7 +223,7 @@ public final class ArgosyDriver implements Driver {
                     ? message(topic, body)
                     : Message.builder(topic, body).queueIndex(queue).build();
             if (kind == Kind.TRANSACTION) {
-                CompletableFuture<Void> unused = producer.sendInTransactionAsync(message)
+                CompletableFuture<Void> _ = producer.sendInTransactionAsync(message)
                         .thenCompose(Transaction::commitAsync)
                         .whenComplete((done, failure) -> completion.done(1, failure));
             } else {

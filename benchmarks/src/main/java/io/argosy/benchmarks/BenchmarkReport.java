@@ -22,8 +22,8 @@ public final class BenchmarkReport {
         Map<String, Map<String, Map<Integer, Entry>>> tables = new TreeMap<>();
         for (Entry entry :
                 entries.stream().sorted(Comparator.comparing(Entry::at)).toList()) {
-            tables.computeIfAbsent(entry.row(), unused -> new TreeMap<>())
-                    .computeIfAbsent(entry.contestant(), unused -> new TreeMap<>())
+            tables.computeIfAbsent(entry.row(), _ -> new TreeMap<>())
+                    .computeIfAbsent(entry.contestant(), _ -> new TreeMap<>())
                     .put(entry.run(), entry);
         }
         Map<String, String> durability = new TreeMap<>();

@@ -48,7 +48,7 @@ final class BrokerSupervisor implements AutoCloseable {
     }
 
     private void restartOnReplicaIdChange() {
-        var unused = broker().replicaIdChanged().thenRun(() -> {
+        var _ = broker().replicaIdChanged().thenRun(() -> {
             Thread thread = restartThreads.newThread(this::restart);
             // Between stopping the old broker and starting the new one, only this thread keeps the JVM alive.
             thread.setDaemon(false);

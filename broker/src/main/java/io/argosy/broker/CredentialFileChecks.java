@@ -47,7 +47,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
         SystemCheckResult fine = SystemCheckResult.ok(
                 "cluster secret", config.secretFile().toString(), "random, and not readable by other users");
         try {
-            var unused = ClusterSecret.load(config.secretFile());
+            var _ = ClusterSecret.load(config.secretFile());
         } catch (IOException | IllegalArgumentException e) {
             return fine.problemIf(
                     true,
@@ -105,7 +105,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
     /** Loads all credential files as at startup, to cover those without their own check, such as the user CA. */
     private Optional<SystemCheckResult> startupLoadFailure() {
         try {
-            var unused = new BrokerContext(config, clock, FatalErrorHandler.HALT);
+            var _ = new BrokerContext(config, clock, FatalErrorHandler.HALT);
             return Optional.empty();
         } catch (ServerStartException e) {
             return Optional.of(SystemCheckResult.ok("files", "rejected at startup", "readable")

@@ -47,7 +47,7 @@ final class HostKeys {
             "address",
             "host:port",
             text -> {
-                var unused = addressForSlot(text, HostList.HOST_SLOTS_MAX);
+                var _ = addressForSlot(text, HostList.HOST_SLOTS_MAX);
                 return text;
             },
             text -> text);

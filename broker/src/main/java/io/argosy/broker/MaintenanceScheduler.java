@@ -97,7 +97,7 @@ final class MaintenanceScheduler implements AutoCloseable {
 
     private void schedule(long delayMillis, Runnable task) {
         try {
-            var unused = thread.schedule(() -> runTreatingFailureAsFatal(task), delayMillis, TimeUnit.MILLISECONDS);
+            var _ = thread.schedule(() -> runTreatingFailureAsFatal(task), delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             // Safe to ignore: during shutdown, the replica may apply its last log entries and request a retention check
             // after this scheduler has been closed.

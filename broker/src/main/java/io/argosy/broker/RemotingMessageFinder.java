@@ -259,7 +259,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                 } catch (InvalidProtocolBufferException | RuntimeException e) {
                     FileNotCachedException miss = FileNotCachedException.in(e).orElse(null);
                     if (miss != null && nanoClock.getAsLong() - deadlineNanos < 0) {
-                        var unused = miss.download()
+                        var _ = miss.download()
                                 .thenRun(() -> runAttempt(searcher, topic, lookup, callback, failed, deadlineNanos));
                     } else {
                         failed.accept("messages cannot be looked up now: " + e.getMessage());

@@ -137,7 +137,7 @@ public final class ReplicaRestore implements AutoCloseable {
             BrokerConfig config, String key, String url, ComponentLifecycle lifecycle) {
         BackupConfig backup = config.backup();
         try {
-            var unused = backup.loadKeys(); // Fail at startup if the encryption key file is unusable.
+            var _ = backup.loadKeys(); // Fail at startup if the encryption key file is unusable.
             ObjectStore store = lifecycle.add("backup store", ObjectStores.open(url, backup.storeOptions()));
             return () -> new Archive(store, backup.loadKeys(), config.group());
         } catch (IOException | IllegalArgumentException e) {

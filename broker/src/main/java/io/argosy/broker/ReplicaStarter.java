@@ -44,7 +44,7 @@ final class ReplicaStarter implements ServerLauncher.Starter {
         restore = RestoreConfigKeys.configOf(config);
         // Load the cluster secret and the certificates now, so that a dry run with --check reports the same
         // unusable files as a real start would.
-        var unused = new BrokerContext(bound, environment.clock(), FatalErrorHandler.HALT);
+        var _ = new BrokerContext(bound, environment.clock(), FatalErrorHandler.HALT);
         certificateWarnings = BrokerMain.certificateWarnings(bound);
         secret = new SecretFileChecker(bound.secretFile(), System.getenv());
     }

@@ -100,7 +100,7 @@ class BroadcastRecordTest {
                 .handle(context, request.toByteString(), new LeaderFixture.Response());
         // The timers have one thread, on which the leader also handles the request.
         CompletableFuture<Boolean> handled = new CompletableFuture<>();
-        var unused = leader.leader().timers().schedule(0, () -> handled.complete(true));
+        var _ = leader.leader().timers().schedule(0, () -> handled.complete(true));
         handled.join();
     }
 

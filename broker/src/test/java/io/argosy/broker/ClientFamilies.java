@@ -139,7 +139,7 @@ record ClientFamilies(LocalCluster cluster, String topic, int queueCount, int me
                 for (var view : consumer.receive(32, Duration.ofMinutes(5))) {
                     MessageViewImpl message = (MessageViewImpl) view;
                     seen.add(new Seen(message.getOffset(), view.getBody()));
-                    var unused = consumer.ackAsync(view);
+                    var _ = consumer.ackAsync(view);
                 }
                 return seen;
             });

@@ -193,7 +193,7 @@ final class CompactedTopicClusterTest {
             for (int i = 0; i < count && failures.isEmpty(); i++) {
                 String key = "key-" + random.nextInt(keys);
                 String value = randomValue(tombstonePercent);
-                var unused = producer.send(new ProducerRecord<>(TOPIC, key, value), (stored, failure) -> {
+                var _ = producer.send(new ProducerRecord<>(TOPIC, key, value), (stored, failure) -> {
                     if (failure == null) {
                         keepNewest(newestByKey, new Update(key, stored.offset(), value));
                     } else {
@@ -417,7 +417,7 @@ final class CompactedTopicClusterTest {
                     var update =
                             new Update(view.getKeys().iterator().next(), ((MessageViewImpl) view).getOffset(), value);
                     sink.accept(withId(update, view.getMessageId().toString()));
-                    var unused = consumer.ackAsync(view);
+                    var _ = consumer.ackAsync(view);
                 }
             });
         }

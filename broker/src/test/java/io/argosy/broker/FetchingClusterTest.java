@@ -80,7 +80,7 @@ final class FetchingClusterTest {
         try (Producer producer = client.producer().batch(32 << 10, 100).build()) {
             for (int i = 0; i < MESSAGES; i++) {
                 byte[] body = (i + " " + "x".repeat(i % 2000)).getBytes(UTF_8);
-                var unused = producer.sendAsync(
+                var _ = producer.sendAsync(
                         Message.builder("old", body).queueIndex(i % 4).build());
             }
             producer.flush();

@@ -68,7 +68,7 @@ final class FileConfiguredBroker implements AutoCloseable {
         adminChannel = prover.connect(addresses.admin().resolve(), 1 << 20);
         channels.add(adminChannel);
         authenticate();
-        var unused = adminChannel()
+        var _ = adminChannel()
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName(ClientRequests.TOPIC.getName())
                         .build());

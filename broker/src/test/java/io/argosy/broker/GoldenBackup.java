@@ -135,7 +135,7 @@ final class GoldenBackup {
             await().until(replica::info, info -> info.getPercent() == 100);
             var request = PromoteStandbyRequest.newBuilder()
                     .addAllAcceptedLosses(hasBranches ? List.of("split-transactions") : List.of());
-            var unused = replica.promote(request.build(), PassedOnBy.getDefaultInstance());
+            var _ = replica.promote(request.build(), PassedOnBy.getDefaultInstance());
             replica.done().get();
         }
         return restored;

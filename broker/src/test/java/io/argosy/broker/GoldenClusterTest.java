@@ -87,7 +87,7 @@ final class GoldenClusterTest {
         for (String group : NAMES) {
             var admin = groups.admin(group);
             await().until(() -> {
-                var unused = admin.raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
+                var _ = admin.raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
                 return groups.broker(group).isAtLatestFeatureLevel();
             });
         }

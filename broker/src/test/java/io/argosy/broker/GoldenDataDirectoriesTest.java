@@ -609,7 +609,7 @@ final class GoldenDataDirectoriesTest {
     private static void raiseFeatureLevel(LocalCluster cluster) {
         await().until(() -> {
             int leader = cluster.awaitLeader();
-            var unused = cluster.admin(leader).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
+            var _ = cluster.admin(leader).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
             return cluster.broker(leader).isAtLatestFeatureLevel();
         });
     }

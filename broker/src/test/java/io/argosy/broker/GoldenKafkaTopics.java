@@ -106,7 +106,7 @@ record GoldenKafkaTopics(Map<String, Object> connection) {
             var steps = new JobSteps(thread, leader.leader().proposer());
             var job = new HistoryJob(state, new MessageLog(leader.node()::log), steps, InstantSource.system());
             var compactor = new Compactor(new Compactor.Dependencies(state, job, steps, InstantSource.system()));
-            var unused = compactor.inspect(Map.of(state.topics().topic(topicId).orElseThrow(), 0L), () -> true);
+            var _ = compactor.inspect(Map.of(state.topics().topic(topicId).orElseThrow(), 0L), () -> true);
             await().until(() -> {
                 steps.start(() -> true, () -> compactor.runStep(new TreeSet<>(List.of(topicId)), appliedIndex, 1 << 20))
                         .join();

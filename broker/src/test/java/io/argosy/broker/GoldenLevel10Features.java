@@ -85,7 +85,7 @@ final class GoldenLevel10Features {
         CountDownLatch never = new CountDownLatch(1);
         ArgosyClient client = cluster.client();
         for (String topic : List.of("parcels", "stops")) {
-            var unused = client.pushConsumer(topic + "-couriers")
+            var _ = client.pushConsumer(topic + "-couriers")
                     .subscribe(topic)
                     .concurrency(8)
                     .listener(message -> {

@@ -116,7 +116,7 @@ final class GroupsFileTest {
             var text = new ByteArrayOutputStream();
             var out = new PrintStream(text, true, StandardCharsets.UTF_8);
             var arguments = List.of("--check", "--config=" + file, "--group=g1", "--self=a", "--secretFile=" + secret);
-            var unused = BrokerMain.launcher(new FileSystemDisk(), InstantSource.fixed(Instant.EPOCH))
+            var _ = BrokerMain.launcher(new FileSystemDisk(), InstantSource.fixed(Instant.EPOCH))
                     .start(arguments, Map.of(), out, out);
             return text.toString(StandardCharsets.UTF_8);
         };

@@ -101,7 +101,7 @@ final class HostListClusterTest {
         start(1, "one", 1);
         awaitVoters(1);
         Optional<UUID> group = status(1).groupUuid();
-        var unused = requireNonNull(runningBrokers.get(1))
+        var _ = requireNonNull(runningBrokers.get(1))
                 .broker()
                 .node()
                 .operations()
@@ -166,7 +166,7 @@ final class HostListClusterTest {
         for (int id = 1; id <= 3; id++) {
             start(id, configWithExplicitReplicas(id));
         }
-        var unused = requireNonNull(runningBrokers.get(1))
+        var _ = requireNonNull(runningBrokers.get(1))
                 .broker()
                 .node()
                 .bootstrap()

@@ -176,7 +176,7 @@ final class KafkaAdminClusterTest {
         try (var cluster = LocalCluster.start(directory, 1);
                 var kafka = KafkaAdminClient.connect(cluster.broker(1))) {
             kafka.create("local", 1).get();
-            var unused = startSecondBrokerGroup(cluster, kafka)
+            var _ = startSecondBrokerGroup(cluster, kafka)
                     .changeMembership(ChangeMembershipRequest.newBuilder()
                             .setFlush(FlushMode.FLUSH_MODE_ASYNC)
                             .build());
@@ -216,7 +216,7 @@ final class KafkaAdminClusterTest {
         await().untilAsserted(() ->
                 assertThat(kafka.admin().describeCluster().nodes().get()).hasSize(2));
         var admin = cluster.admin(addresses.admin());
-        var unused = admin.createTopic(CreateTopicRequest.newBuilder()
+        var _ = admin.createTopic(CreateTopicRequest.newBuilder()
                 .setName("remote")
                 .setQueueCount(1)
                 .build());

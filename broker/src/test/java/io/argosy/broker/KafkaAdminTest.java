@@ -92,7 +92,7 @@ final class KafkaAdminTest {
                 .get();
         assertRejected(kafka.delete("shop.orders"), Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic");
 
-        var unused = cluster.admin(1).undeleteTopic(undeletion("shop.orders", /* group= */ false));
+        var _ = cluster.admin(1).undeleteTopic(undeletion("shop.orders", /* group= */ false));
         assertThat(kafka.describe("shop.orders").topicId()).isEqualTo(id);
         assertThat(kafka.describe("shop.orders").partitions()).hasSize(100);
         assertThat(auditEvents(cluster.admin(1), NoteKind.NOTE_KIND_CHANGE))
@@ -294,7 +294,7 @@ final class KafkaAdminTest {
         kafka.deleteGroup("billing").get();
         assertThat(kafka.groups()).isEmpty();
         assertRejected(kafka.deleteGroup("billing"), Errors.GROUP_ID_NOT_FOUND, "");
-        var unused = cluster.admin(1).undeleteGroup(undeletion("billing", /* group= */ true));
+        var _ = cluster.admin(1).undeleteGroup(undeletion("billing", /* group= */ true));
         assertThat(kafka.committed("billing")).containsExactly(read);
     }
 

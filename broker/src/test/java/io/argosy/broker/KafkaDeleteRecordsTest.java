@@ -70,7 +70,7 @@ final class KafkaDeleteRecordsTest {
                 Map.of("bootstrap.servers", target.broker(1).clientAddress().toString(), "linger.ms", 60_000);
         try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < count; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, 0, null, "v" + i));
+                var _ = producer.send(new ProducerRecord<>(topic, 0, null, "v" + i));
             }
         }
     }

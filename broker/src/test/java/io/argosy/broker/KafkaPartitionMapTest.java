@@ -350,7 +350,7 @@ final class KafkaPartitionMapTest {
             cluster.stopBroker(1);
             try {
                 assertThat(kafka.describe("outage").partitions()).hasSize(4);
-                var unused = send("outage", 2);
+                var _ = send("outage", 2);
                 send("outage", 3).get();
                 assertThat(poll(consumer, 1))
                         .extracting(record -> record.partition() + "@" + record.offset())

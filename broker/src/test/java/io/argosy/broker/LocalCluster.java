@@ -220,7 +220,7 @@ final class LocalCluster implements AutoCloseable {
         for (int step = 0; step < 6; step++) {
             skippedNanos.addAndGet(timing().electionMin().toNanos() / 7);
             for (InstantSource wallClock : wallClocks.values()) {
-                var unused = wallClock.millis();
+                var _ = wallClock.millis();
             }
             for (Broker broker : brokers.values()) {
                 broker.node().readIndex().exceptionally(notLeader -> 0L).join();

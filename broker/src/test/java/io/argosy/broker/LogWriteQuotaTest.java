@@ -121,7 +121,7 @@ final class LogWriteQuotaTest {
         }
         List<String> writers = new ArrayList<>();
         for (var request : requestsOf(USER).entrySet()) {
-            var unused = server.adminChannel().createTopic(TestProtos.createTopicRequest("swept", 1));
+            var _ = server.adminChannel().createTopic(TestProtos.createTopicRequest("swept", 1));
             request.getValue().call();
             Cost cost = await().alias(request.getKey())
                     .until(
@@ -170,7 +170,7 @@ final class LogWriteQuotaTest {
     @Test
     void deletionOfRecordsIsChargedAndWaitsForTheQuota() throws Exception {
         var target = new KafkaPermissionsTest.Target("purged", Uuid.ZERO_UUID, "none", false);
-        var unused = server.adminChannel().createTopic(TestProtos.createTopicRequest("purged", 1));
+        var _ = server.adminChannel().createTopic(TestProtos.createTopicRequest("purged", 1));
         var deletion = (DeleteRecordsRequestData) target.request(ApiMessageType.DELETE_RECORDS, 2);
         deletion.topics().get(0).partitions().get(0).setOffset(-1);
         Callable<?> request =
@@ -247,7 +247,7 @@ final class LogWriteQuotaTest {
                 .build();
         assertOk(client.ackMessage(ack).getStatus());
         double slowed = slowedCount();
-        var unused = client.receiveMessage(receive.build());
+        var _ = client.receiveMessage(receive.build());
         await().until(() -> slowedCount() > slowed);
     }
 

@@ -101,7 +101,7 @@ final class OffloadedRestoreClusterTest {
     private void promote(BrokerConfig config, boolean salvage, PromoteStandbyRequest request) throws Exception {
         try (ReplicaRestore restore = ReplicaRestore.start(config, restoreConfig(salvage))) {
             await().atMost(TIMEOUT).until(() -> restore.replica().info().getPercent() == 100);
-            var unused = restore.replica().promote(request, PassedOnBy.getDefaultInstance());
+            var _ = restore.replica().promote(request, PassedOnBy.getDefaultInstance());
             restore.replica().done().get();
         }
     }

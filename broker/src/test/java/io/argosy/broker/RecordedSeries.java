@@ -59,7 +59,7 @@ final class RecordedSeries {
     }
 
     private void add(String name, String value) {
-        List<String> values = series.computeIfAbsent(name, unused -> new ArrayList<>());
+        List<String> values = series.computeIfAbsent(name, _ -> new ArrayList<>());
         while (values.size() < sampleCount) {
             values.add("_");
         }

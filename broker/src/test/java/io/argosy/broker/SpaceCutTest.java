@@ -229,7 +229,7 @@ final class SpaceCutTest {
                     .holdFeatures(HoldFeaturesRequest.newBuilder()
                             .setLevel(Integer.MAX_VALUE)
                             .build());
-            var unused = old.admin(1).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
+            var _ = old.admin(1).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
             await().until(broker::isAtLatestFeatureLevel);
 
             delete(broker, "old", 5, Cause.SPACE);
@@ -281,7 +281,7 @@ final class SpaceCutTest {
                 "bootstrap.servers", broker.clientAddress().toString(), "linger.ms", 60_000, "compression.type", "lz4");
         try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 20; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, 0, null, i + " ".repeat(200)));
+                var _ = producer.send(new ProducerRecord<>(topic, 0, null, i + " ".repeat(200)));
                 if (i == 9) {
                     producer.flush();
                 }

@@ -195,7 +195,7 @@ final class TopicInTwoGroupsTest {
         for (int i = 0; i < TRANSACTIONS; i++) {
             String text = by + " transaction " + i;
             Transaction transaction = producer.beginTransaction();
-            var unused = producer.send(message(text), transaction);
+            var _ = producer.send(message(text), transaction);
             if (i % 2 == 0) {
                 transaction.commit();
                 committed.add(text);

@@ -99,7 +99,7 @@ public final class Catchup implements Callable<Integer> {
                 fillLog(cluster, producer);
                 ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
                 try {
-                    var unused = pace.scheduleAtFixedRate(
+                    var _ = pace.scheduleAtFixedRate(
                             () -> send(producer), 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
                     replaceReplicas(cluster);
                 } finally {
@@ -138,7 +138,7 @@ public final class Catchup implements Callable<Integer> {
 
     private void send(Producer producer) {
         int number = sentCount++;
-        var unused = producer.sendAsync(
+        var _ = producer.sendAsync(
                         Message.of(LOAD_TOPIC, Integer.toString(number).getBytes(StandardCharsets.UTF_8)))
                 .whenComplete((receipt, failure) -> {
                     if (failure == null) {
@@ -236,6 +236,7 @@ public final class Catchup implements Callable<Integer> {
         return failedSends.get() == 0 && lost == 0 && !ackedMessageNumbers.isEmpty();
     }
 
+    @SuppressWarnings("AnnotateFormatMethod")
     private void print(String format, Object... arguments) {
         out.printf(
                 Locale.ROOT,

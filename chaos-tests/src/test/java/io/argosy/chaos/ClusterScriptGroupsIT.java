@@ -33,7 +33,7 @@ final class ClusterScriptGroupsIT {
         try (var ports = PortBlockReservation.take(GROUPS_TO_RESERVE);
                 var cluster = new ProcessCluster(HOME, directory, ports.ports().namesrv(), 3, flags)) {
             assertThat(cluster.runScript("start", "--groups", "2")).contains("2 broker groups on 3 machines");
-            assertThat(directory.toFile().list((unused, name) -> name.endsWith(".pid")))
+            assertThat(directory.toFile().list((_, name) -> name.endsWith(".pid")))
                     .containsExactlyInAnyOrder("namesrv.pid", "broker-1.pid", "broker-2.pid", "broker-3.pid");
             cluster.runCli("topic", "create", "orders", "--queues", "2", "--groups", "2");
             cluster.runCli("produce", "orders", "-m", "kept");
@@ -67,7 +67,7 @@ final class ClusterScriptGroupsIT {
         String machine = "--machines=127.0.0.1:" + (cluster.replicaPort(1) + 4);
         Path zip = cluster.directory().resolve("bundle.zip");
         cluster.runCli("replica", "stop", "g2", machine);
-        var unused = cluster.cliResult(
+        var _ = cluster.cliResult(
                 "support-bundle", "--config=" + cluster.directory().resolve("broker-1.yaml"), "--out=" + zip);
         cluster.runCli("replica", "start", "g2", machine);
 

@@ -127,7 +127,7 @@ class ConsoleIT {
         if (console != null) {
             console.descendants().forEach(ProcessHandle::destroy);
             console.destroy();
-            boolean unused = console.waitFor(30, TimeUnit.SECONDS);
+            var _ = console.waitFor(30, TimeUnit.SECONDS);
         }
         if (directory != null) {
             RunDirectoryCleaner.delete(directory);

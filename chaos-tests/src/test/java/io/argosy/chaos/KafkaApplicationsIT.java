@@ -37,7 +37,7 @@ class KafkaApplicationsIT {
         cluster.runCli("group", "create", "failing", "--attempts", "1");
         try (ArgosyClient client = cluster.newClient()) {
             client.producer().build().send(Message.of(FOREIGN_TOPIC, "first".getBytes(UTF_8)));
-            var unused = client.pushConsumer("failing")
+            var _ = client.pushConsumer("failing")
                     .subscribe(FOREIGN_TOPIC)
                     .listener(message -> ConsumeResult.FAILURE)
                     .build();

@@ -62,7 +62,7 @@ final class KafkaGroupWorkload implements AutoCloseable {
     private void sendToAll() {
         String value = Long.toString(sentCount.getAndIncrement());
         for (int partition = 0; partition < partitions; partition++) {
-            var unused = producer.send(new ProducerRecord<>(name, partition, null, value), (sent, error) -> {
+            var _ = producer.send(new ProducerRecord<>(name, partition, null, value), (sent, error) -> {
                 if (error != null) {
                     checker.onFailure("a send failed: " + error);
                 }

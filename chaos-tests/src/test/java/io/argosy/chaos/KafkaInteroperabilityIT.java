@@ -87,7 +87,7 @@ class KafkaInteroperabilityIT {
     @Test
     void allArgosyConsumersReadKafkaRecords() {
         List<ReceivedMessage> pushed = new CopyOnWriteArrayList<>();
-        var unused = client.pushConsumer("pushed")
+        var _ = client.pushConsumer("pushed")
                 .subscribe(SAMPLES)
                 .listener(message -> {
                     pushed.add(message);

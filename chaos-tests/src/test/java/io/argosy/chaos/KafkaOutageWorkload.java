@@ -82,7 +82,7 @@ final class KafkaOutageWorkload implements AutoCloseable {
     private void sendToAll() {
         String value = Long.toString(sentCount.getAndIncrement());
         for (int partition : PARTITIONS) {
-            var unused = producer.send(new ProducerRecord<>(TOPIC, partition, null, value), (sent, error) -> {
+            var _ = producer.send(new ProducerRecord<>(TOPIC, partition, null, value), (sent, error) -> {
                 if (error != null) {
                     sendFailures.add("a send failed: " + error);
                 }
@@ -161,7 +161,7 @@ final class KafkaOutageWorkload implements AutoCloseable {
         producer.close(Duration.ZERO);
         // All members stop at the same time, and a failure of one consumer group does not leave the others running.
         for (KafkaOutageGroup group : groups) {
-            var unused = group.stopMembers();
+            var _ = group.stopMembers();
         }
         assertThat(groups).allSatisfy(KafkaOutageGroup::close);
     }

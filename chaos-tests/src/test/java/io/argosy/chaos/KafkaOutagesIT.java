@@ -61,7 +61,7 @@ final class KafkaOutagesIT {
     @Test
     void nothingIsSkippedNoOutputRepeatsAndHealthyPartitionsContinue() throws Exception {
         // Skips the test before it starts a cluster, if the clients are not installed.
-        var unused = KafkaPrograms.python("member.py");
+        var _ = KafkaPrograms.python("member.py");
         try (var cluster = new KafkaBrokerGroups(topology, directory, Map.of())) {
             cluster.start();
             String servers = cluster.runner.kafkaBootstrapServers();

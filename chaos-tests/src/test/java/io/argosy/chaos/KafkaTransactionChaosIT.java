@@ -51,7 +51,7 @@ class KafkaTransactionChaosIT {
                     return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
                 });
                 RemotingClientProcess remoting = cluster.remotingClient("5.3.3")) {
-            var unused = argosy.pushConsumer("argosy")
+            var _ = argosy.pushConsumer("argosy")
                     .subscribe(TOPIC)
                     .listener(message -> {
                         toArgosy.add(

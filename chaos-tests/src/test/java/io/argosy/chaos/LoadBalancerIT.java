@@ -313,7 +313,7 @@ class LoadBalancerIT {
             List<String> bodies = new ArrayList<>();
             for (MessageView message : simple.receive(32, Duration.ofSeconds(10))) {
                 bodies.add(bodyOf(message));
-                var unused = simple.ackAsync(message); // A lost acknowledgement only causes a redelivery.
+                var _ = simple.ackAsync(message); // A lost acknowledgement only causes a redelivery.
             }
             return bodies;
         });
@@ -380,7 +380,7 @@ class LoadBalancerIT {
                 failures.add(client + ": " + e.getClass().getSimpleName());
             }
         };
-        var unused = threads.scheduleWithFixedDelay(once, 0, threads.equals(senders) ? 50 : 1, TimeUnit.MILLISECONDS);
+        var _ = threads.scheduleWithFixedDelay(once, 0, threads.equals(senders) ? 50 : 1, TimeUnit.MILLISECONDS);
     }
 
     // ---- measurement ----

@@ -47,7 +47,7 @@ class LostResponsesIT {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         try (ArgosyClient client = cluster.newClient();
                 Producer producer = client.producer().build()) {
-            var unused = producer.send(Message.of(TOPIC, "order".getBytes(UTF_8)));
+            var _ = producer.send(Message.of(TOPIC, "order".getBytes(UTF_8)));
         }
         int leader = cluster.awaitLeader();
         Map<String, String> routes = Map.of(

@@ -208,7 +208,7 @@ class SharedProcessIT {
             KafkaProducer<String, String> producer = newProducer(servers, Duration.ofSeconds(10));
             try {
                 while (!stopped.get()) {
-                    var unused = producer.send(
+                    var _ = producer.send(
                             new ProducerRecord<>(topic, LARGE_VALUE),
                             (stored, failure) ->
                                     acknowledgedBytes.addAndGet(failure == null ? LARGE_VALUE.length() : 0));

@@ -38,13 +38,13 @@ final class SteadyLoad implements AutoCloseable {
                 .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
                 .build();
         this.producer = client.producer().build();
-        var unused = scheduler.scheduleAtFixedRate(this::send, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = scheduler.scheduleAtFixedRate(this::send, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         await().until(() -> !ackedBodies.isEmpty());
     }
 
     private void send() {
         String body = topic + "-" + sentCount++;
-        var unused = producer.sendAsync(Message.builder(topic, body.getBytes(StandardCharsets.UTF_8))
+        var _ = producer.sendAsync(Message.builder(topic, body.getBytes(StandardCharsets.UTF_8))
                         .queueIndex(0)
                         .build())
                 .whenComplete((receipt, failure) -> {

@@ -78,7 +78,7 @@ final class TokenTraffic implements AutoCloseable {
         kafkaConsumer = CompletableFuture.runAsync(() -> consumeWithKafka(settings), Background.THREADS)
                 .whenComplete((done, failure) -> report(JAVA, "stopped", "", failure));
         sendAtInterval(JAVA, number -> {
-            var unused = kafkaProducer.send(
+            var _ = kafkaProducer.send(
                     new ProducerRecord<>(JAVA, number), (stored, failure) -> report(JAVA, "sent", number, failure));
         });
 
@@ -95,7 +95,7 @@ final class TokenTraffic implements AutoCloseable {
                 .build();
         Producer producer = argosy.producer().build();
         sendAtInterval(ARGOSY, number -> {
-            var unused = producer.sendAsync(Message.of(ARGOSY, number.getBytes(UTF_8)))
+            var _ = producer.sendAsync(Message.of(ARGOSY, number.getBytes(UTF_8)))
                     .whenComplete((receipt, failure) -> report(ARGOSY, "sent", number, failure));
         });
 
@@ -147,7 +147,7 @@ final class TokenTraffic implements AutoCloseable {
                 report(topic, "sent", Integer.toString(number), e);
             }
         };
-        var unused = senders.scheduleAtFixedRate(sendNext, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = senders.scheduleAtFixedRate(sendNext, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void report(String topic, String label, String number, @Nullable Throwable failure) {

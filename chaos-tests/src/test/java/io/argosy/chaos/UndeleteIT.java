@@ -62,7 +62,7 @@ class UndeleteIT {
                     .toList();
             for (int i = 0; i < DELAYED_MESSAGES; i++) {
                 // Some come due while the topic is deleted.
-                var unused = producer.send(message("waited-d" + i)
+                var _ = producer.send(message("waited-d" + i)
                         .deliverAfter(Duration.ofSeconds(i + 1))
                         .build());
             }
@@ -180,12 +180,12 @@ class UndeleteIT {
         private final AtomicInteger highestAckedNumber = new AtomicInteger();
 
         Load(String prefix, Function<String, CompletableFuture<?>> send) {
-            var unused = scheduler.scheduleAtFixedRate(() -> sendOne(prefix, send), 0, 4, TimeUnit.MILLISECONDS);
+            var _ = scheduler.scheduleAtFixedRate(() -> sendOne(prefix, send), 0, 4, TimeUnit.MILLISECONDS);
         }
 
         private void sendOne(String prefix, Function<String, CompletableFuture<?>> send) {
             int number = sentCount.incrementAndGet();
-            var unused = send.apply(prefix + number).whenComplete((receipt, failure) -> {
+            var _ = send.apply(prefix + number).whenComplete((receipt, failure) -> {
                 if (failure == null) {
                     ackedBodies.add(prefix + number);
                     highestAckedNumber.accumulateAndGet(number, Math::max);

@@ -204,7 +204,7 @@ class UpgradeIT {
     /** Starts a push consumer, which the client closes. Returns the growing set of the bodies that it has received. */
     private static Set<String> startPushConsumer(ArgosyClient client) {
         Set<String> shipped = ConcurrentHashMap.newKeySet();
-        var unused = client.pushConsumer("shipping")
+        var _ = client.pushConsumer("shipping")
                 .subscribe(TOPIC)
                 .listener(message -> {
                     shipped.add(new String(message.body(), UTF_8));

@@ -54,8 +54,7 @@ final class WordCountWorkload implements AutoCloseable {
         for (int end = lineCount + lines; lineCount < end; lineCount++) {
             String first = "a" + lineCount % 97;
             String second = "b" + lineCount % 7;
-            var unused =
-                    producer.send(new ProducerRecord<>("lines", lineCount % partitions, null, first + " " + second));
+            var _ = producer.send(new ProducerRecord<>("lines", lineCount % partitions, null, first + " " + second));
             wordCounts.merge(first, 1, Integer::sum);
             wordCounts.merge(second, 1, Integer::sum);
         }

@@ -105,7 +105,7 @@ final class DevRestore {
             }
             if (failure.isEmpty()) {
                 for (RestoringReplica replica : firstOfEachGroup.values()) {
-                    var unused = replica.promote(request, PassedOnBy.getDefaultInstance());
+                    var _ = replica.promote(request, PassedOnBy.getDefaultInstance());
                 }
                 replicas.forEach(replica -> replica.done().join());
             }

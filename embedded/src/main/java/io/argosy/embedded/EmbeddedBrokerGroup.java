@@ -132,7 +132,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
         return ConditionPoller.await(what, () -> {
             requireNoFailure();
             return runningReplicasById.entrySet().stream()
-                    .max(Comparator.comparing((Map.Entry<Integer, RunningReplica> entry) ->
+                    .max(Comparator.comparingLong((Map.Entry<Integer, RunningReplica> entry) ->
                                     status(entry.getValue()).term())
                             .thenComparing(entry -> status(entry.getValue()).isLeader()))
                     .filter(newest -> status(newest.getValue()).isLeader() && condition.test(newest.getValue().broker))

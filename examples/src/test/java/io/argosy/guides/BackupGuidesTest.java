@@ -264,7 +264,7 @@ final class BackupGuidesTest {
                     () -> {
                         int count = 0;
                         while (running.get()) {
-                            var unused = producer.send(Message.of("orders", "load".getBytes(StandardCharsets.UTF_8)));
+                            var _ = producer.send(Message.of("orders", "load".getBytes(StandardCharsets.UTF_8)));
                             count++;
                         }
                         return count;

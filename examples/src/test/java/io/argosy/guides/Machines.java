@@ -155,7 +155,7 @@ final class Machines implements AutoCloseable {
         try {
             for (String name : ports.keySet()) {
                 if (Files.exists(homeDirectory(name).resolve("etc/argosy").resolve(BROKERS_FILE))) {
-                    var unused = writeLocalConfigCopy(name, BROKERS_FILE);
+                    var _ = writeLocalConfigCopy(name, BROKERS_FILE);
                 }
             }
             return switch (words.get(0)) {

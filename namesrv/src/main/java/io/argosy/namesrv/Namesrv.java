@@ -138,12 +138,11 @@ public final class Namesrv implements AutoCloseable {
         schedulePeriodic(
                 timer, config.scanInterval().toNanos(), () -> table.removeExpiredReplicas(nanoClock.getAsLong()));
         schedulePeriodic(timer, CHECK_INTERVAL_NANOS, looks);
-        var unused =
-                timer.schedule(table::markComplete, RouteTable.REGISTRATION_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = timer.schedule(table::markComplete, RouteTable.REGISTRATION_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private static void schedulePeriodic(ScheduledExecutorService timer, long nanos, Runnable task) {
-        var unused = timer.scheduleWithFixedDelay(task, nanos, nanos, TimeUnit.NANOSECONDS);
+        var _ = timer.scheduleWithFixedDelay(task, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
     private static Server startRegistrationServer(

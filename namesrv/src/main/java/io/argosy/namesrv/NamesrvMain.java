@@ -23,7 +23,7 @@ public final class NamesrvMain {
             NamesrvConfig bound = NamesrvConfig.of(config);
             // Load the secret and certificate files before starting, so that the --check option rejects the
             // same files as a real start.
-            var unused = Namesrv.SecurityFiles.read(bound, InstantSource.system());
+            var _ = Namesrv.SecurityFiles.read(bound, InstantSource.system());
             List<String> certificates = certificateWarnings(bound);
             SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
             return new ServerLauncher.Starter() {

@@ -115,7 +115,7 @@ final class CommandWorkloadRunner {
                     String key = workload.use() == ClusterUse.SHARED
                             ? workload.configuration().cluster()
                             : workload.suitePart() + " " + name;
-                    byCluster.computeIfAbsent(key, unused -> new ArrayList<>()).add(workload);
+                    byCluster.computeIfAbsent(key, _ -> new ArrayList<>()).add(workload);
                 }
             }
             for (List<CommandWorkload> workloads : byCluster.values()) {

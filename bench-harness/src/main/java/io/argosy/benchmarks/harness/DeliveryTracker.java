@@ -58,8 +58,8 @@ final class DeliveryTracker {
     }
 
     private boolean complete(long sequence) {
-        AtomicLongArray page = completedPages.computeIfAbsent(
-                sequence / PAGE_BITS, unused -> new AtomicLongArray(PAGE_BITS / Long.SIZE));
+        AtomicLongArray page =
+                completedPages.computeIfAbsent(sequence / PAGE_BITS, _ -> new AtomicLongArray(PAGE_BITS / Long.SIZE));
         long bit = 1L << (sequence % Long.SIZE);
         long before = page.getAndAccumulate((int) (sequence % PAGE_BITS / Long.SIZE), bit, (a, b) -> a | b);
         if ((before & bit) != 0) {

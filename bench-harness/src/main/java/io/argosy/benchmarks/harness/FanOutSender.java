@@ -64,7 +64,7 @@ final class FanOutSender implements Sender {
             }
         });
         inFlight.begin();
-        var unused = outcome.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).whenComplete((done, failure) -> {
+        var _ = outcome.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).whenComplete((done, failure) -> {
             pending.remove(sequence);
             completions.release();
             completion.done(1, failure);

@@ -31,7 +31,7 @@ record FullStorageBenchmark(Path workDirectory, int basePort, double dataSizeFac
     void measure(int rounds) throws Exception {
         try (var cluster = new MeasuredCluster(workDirectory.resolve("primary"), basePort, 3)) {
             cluster.start(Map.of("ARGOSY_RAFT_MAX_BYTES", (limitBytes() >> 20) + "MiB"));
-            var unused = measureRate(cluster, "warm-up", LOADS.get(1));
+            var _ = measureRate(cluster, "warm-up", LOADS.get(1));
             Map<List<String>, List<Double>> ratios = new LinkedHashMap<>();
             for (int round = 1; round <= rounds; round++) {
                 double oneTopicRate = measureRate(cluster, "round " + round, LOADS.get(0));

@@ -31,7 +31,7 @@ record HostsTables(Map<List<String>, List<JsonNode>> rows) {
                 if (line.path("round").asInt() == 1) {
                     rows.remove(key);
                 }
-                rows.computeIfAbsent(key, unused -> new ArrayList<>()).add(line);
+                rows.computeIfAbsent(key, _ -> new ArrayList<>()).add(line);
             }
         }
         return new HostsTables(rows);

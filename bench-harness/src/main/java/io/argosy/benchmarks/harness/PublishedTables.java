@@ -79,7 +79,7 @@ final class PublishedTables {
             if (!setups.contains(setup)) {
                 setups.add(setup);
                 setupNumbersByMachine
-                        .computeIfAbsent(tables.describeMachine(), unused -> new ArrayList<>())
+                        .computeIfAbsent(tables.describeMachine(), _ -> new ArrayList<>())
                         .add(Integer.toString(setups.size()));
             }
             List<String> metrics = row.workload().summaryMetrics();

@@ -292,54 +292,67 @@ public final class MembershipAgent implements AutoCloseable {
     private Duration perform(MembershipStep step)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         int self = config.replica();
-        if (step instanceof MembershipStep.None) {
-            notVoterReason = Optional.empty();
-            return POLL_INTERVAL;
-        } else if (step instanceof MembershipStep.Wait wait) {
-            reportStatus(wait.reason(), false);
-            return POLL_INTERVAL;
-        } else if (step instanceof MembershipStep.Blocked blocked) {
-            reportStatus(blocked.reason(), true);
-            return RETRY_INTERVAL;
-        } else if (step instanceof MembershipStep.Bootstrap) {
-            reportStatus("all hosts are empty: creating the broker group", false);
-            raft.bootstrap().get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            return Duration.ZERO;
-        } else if (step instanceof MembershipStep.FinishBootstrap finish) {
-            reportStatus("finishing the creation of the broker group", false);
-            raft.finishBootstrap(new ReplicaId(finish.sourceHostSlot()))
-                    .get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            return Duration.ZERO;
-        } else if (step instanceof MembershipStep.ChangeId change) {
-            idFile.write(change.id());
-            reportStatus(
-                    "this data directory cannot be replica " + self + ": restarting as replica " + change.id(), true);
-            replicaIdChanged.complete(null);
-            return Duration.ZERO;
-        } else if (step instanceof MembershipStep.Join join) {
-            return requestChange(join.leaderHostSlot(), "add replica " + self + " as a learner", addLearnerRequest());
-        } else if (step instanceof MembershipStep.Remove remove) {
-            return requestChange(
-                    remove.leaderHostSlot(),
-                    "remove replica " + remove.id() + ", which replica " + self + " replaces",
-                    ChangeMembershipRequest.newBuilder().setRemoveId(remove.id()));
-        } else if (step instanceof MembershipStep.Promote promote) {
-            return requestChange(
-                    promote.leaderHostSlot(),
-                    "make replica " + self + " a voter",
-                    ChangeMembershipRequest.newBuilder().setPromoteId(self));
-        } else if (step instanceof MembershipStep.DrainSource drain) {
-            int source = hosts.ownHostSlot();
-            var transfer = TransferLeadershipRequest.newBuilder().setToId(self).setKeepBalancing(true);
-            AdminStatus status = drain.leading()
-                    ? call(source, AdminGrpc.getTransferLeadershipMethod(), transfer.build())
-                            .getStatus()
-                    : call(source, AdminGrpc.getDrainMethod(), DrainRequest.getDefaultInstance())
-                            .getStatus();
-            reportStatus(("draining the old replica. " + status.getMessage()).strip(), false);
-            return POLL_INTERVAL;
+        switch (step) {
+            case MembershipStep.None _ -> {
+                notVoterReason = Optional.empty();
+                return POLL_INTERVAL;
+            }
+            case MembershipStep.Wait wait -> {
+                reportStatus(wait.reason(), false);
+                return POLL_INTERVAL;
+            }
+            case MembershipStep.Blocked blocked -> {
+                reportStatus(blocked.reason(), true);
+                return RETRY_INTERVAL;
+            }
+            case MembershipStep.Bootstrap _ -> {
+                reportStatus("all hosts are empty: creating the broker group", false);
+                raft.bootstrap().get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                return Duration.ZERO;
+            }
+            case MembershipStep.FinishBootstrap finish -> {
+                reportStatus("finishing the creation of the broker group", false);
+                raft.finishBootstrap(new ReplicaId(finish.sourceHostSlot()))
+                        .get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                return Duration.ZERO;
+            }
+            case MembershipStep.ChangeId change -> {
+                idFile.write(change.id());
+                reportStatus(
+                        "this data directory cannot be replica " + self + ": restarting as replica " + change.id(),
+                        true);
+                replicaIdChanged.complete(null);
+                return Duration.ZERO;
+            }
+            case MembershipStep.Join join -> {
+                return requestChange(
+                        join.leaderHostSlot(), "add replica " + self + " as a learner", addLearnerRequest());
+            }
+            case MembershipStep.Remove remove -> {
+                return requestChange(
+                        remove.leaderHostSlot(),
+                        "remove replica " + remove.id() + ", which replica " + self + " replaces",
+                        ChangeMembershipRequest.newBuilder().setRemoveId(remove.id()));
+            }
+            case MembershipStep.Promote promote -> {
+                return requestChange(
+                        promote.leaderHostSlot(),
+                        "make replica " + self + " a voter",
+                        ChangeMembershipRequest.newBuilder().setPromoteId(self));
+            }
+            case MembershipStep.DrainSource drain -> {
+                int source = hosts.ownHostSlot();
+                var transfer =
+                        TransferLeadershipRequest.newBuilder().setToId(self).setKeepBalancing(true);
+                AdminStatus status = drain.leading()
+                        ? call(source, AdminGrpc.getTransferLeadershipMethod(), transfer.build())
+                                .getStatus()
+                        : call(source, AdminGrpc.getDrainMethod(), DrainRequest.getDefaultInstance())
+                                .getStatus();
+                reportStatus(("draining the old replica. " + status.getMessage()).strip(), false);
+                return POLL_INTERVAL;
+            }
         }
-        throw new AssertionError(step);
     }
 
     private ChangeMembershipRequest.Builder addLearnerRequest() {

@@ -200,7 +200,7 @@ public final class HistoryDirectory {
                 throw new IOException("wrong checksum");
             }
         } catch (IOException e) {
-            var unused = markCorrupt(name, e.toString());
+            var _ = markCorrupt(name, e.toString());
             return false;
         }
         if (corruptNames.remove(name)) {

@@ -245,7 +245,7 @@ final class LocalReplica {
             definition = definitions.get();
             run.server = Optional.of(definition.start(
                     run.disk, host.newResources(brokerGroup, run.share, run::publish), (exitCode, cause) -> {
-                        var unused = submit(() -> onFatalError(run, exitCode, cause));
+                        var _ = submit(() -> onFatalError(run, exitCode, cause));
                     }));
             condition = new Condition(State.RUNNING);
         } catch (RuntimeException | Error e) {
@@ -274,7 +274,7 @@ final class LocalReplica {
         log.error("the replica has {}", failure.describe(brokerGroup));
         closeServer();
         if (failure.isRetried()) {
-            var unused = thread.schedule(() -> retry(failed), retryDelay.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = thread.schedule(() -> retry(failed), retryDelay.toMillis(), TimeUnit.MILLISECONDS);
             retryDelay = retryDelay.compareTo(RETRY_DELAY_MAX) < 0 ? retryDelay.multipliedBy(2) : retryDelay;
         }
     }

@@ -115,7 +115,7 @@ public final class MachineProcess implements AutoCloseable {
                 log.warn("a periodic task of the process failed", e);
             }
         };
-        var unused = timer.scheduleWithFixedDelay(surviving, seconds, seconds, TimeUnit.SECONDS);
+        var _ = timer.scheduleWithFixedDelay(surviving, seconds, seconds, TimeUnit.SECONDS);
     }
 
     /** Stops all replicas gracefully. */

@@ -125,7 +125,7 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
 
     private static void check(ReplicaDefinition definition) {
         try {
-            var unused = definition.check();
+            var _ = definition.check();
         } catch (ConfigException | ServerStartException e) {
             throw new ReplicaControlException(
                     "nothing was changed, because " + definition.brokerGroup() + " cannot start: "
@@ -159,7 +159,7 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
             return;
         }
         try {
-            var unused = refresh();
+            var _ = refresh();
         } catch (ConfigException e) {
             log.debug("the configuration is invalid, so all replicas are kept", e);
         }
@@ -174,7 +174,7 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
                         && !replica.condition().isActive()) {
                     log.info("forgot a replica, because {}", notConfigured(replica.brokerGroup()));
                     replicas.remove(replica.brokerGroup());
-                    var unused = replica.close();
+                    var _ = replica.close();
                     divideHeap(List.of());
                 }
             }

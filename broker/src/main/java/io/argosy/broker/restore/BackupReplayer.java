@@ -184,7 +184,7 @@ final class BackupReplayer implements Closeable {
         try {
             return store.map(ReplayTarget::state)
                     .filter(state -> state.features().isOn(Feature.HISTORY_FILES))
-                    .map(state -> new TopicBacklogs(state, unused -> false, clock, nanoClock).estimateRetainedBytes());
+                    .map(state -> new TopicBacklogs(state, _ -> false, clock, nanoClock).estimateRetainedBytes());
         } finally {
             lock.unlock();
         }
@@ -356,7 +356,7 @@ final class BackupReplayer implements Closeable {
         currentReplayPass = Optional.empty();
         if (config.targetTime().isEmpty()) {
             // Open the store before the backup, so that a standby can be promoted while the backup is unreachable.
-            boolean unused = hasDataUpTo(Long.MAX_VALUE);
+            var _ = hasDataUpTo(Long.MAX_VALUE);
         }
         Timeline timeline = chooseTimeline();
         RestorePlan plan = planRestore(timeline);
@@ -616,24 +616,26 @@ final class BackupReplayer implements Closeable {
             return true;
         }
         modifyStore(ReplayTarget::sync);
-        if (result instanceof EntryReader.Finished) {
-            reportProgress(RESTORE_STATE_READY, 100, "");
-        } else if (result instanceof EntryReader.UpToDate) {
-            requireStoreOfOffloadedFiles();
-            reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
-        } else if (result instanceof EntryReader.Sealed) {
-            currentReplayPass = Optional.empty();
-            reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
-        } else if (result instanceof EntryReader.Unavailable gap) {
-            currentReplayPass = Optional.empty();
-            reportProgress(
-                    openStore().isConsistent() && config.targetTime().isEmpty()
-                            ? RESTORE_STATE_FOLLOWING
-                            : RESTORE_STATE_REPLAYING,
-                    progress.percent,
-                    "the backup has a gap at entry " + gap.index() + ": waiting for a checkpoint after it");
-        } else {
-            throw new AssertionError(result);
+        switch (result) {
+            case EntryReader.Entries _ -> throw new AssertionError(result);
+            case EntryReader.Finished _ -> reportProgress(RESTORE_STATE_READY, 100, "");
+            case EntryReader.UpToDate _ -> {
+                requireStoreOfOffloadedFiles();
+                reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
+            }
+            case EntryReader.Sealed _ -> {
+                currentReplayPass = Optional.empty();
+                reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
+            }
+            case EntryReader.Unavailable gap -> {
+                currentReplayPass = Optional.empty();
+                reportProgress(
+                        openStore().isConsistent() && config.targetTime().isEmpty()
+                                ? RESTORE_STATE_FOLLOWING
+                                : RESTORE_STATE_REPLAYING,
+                        progress.percent,
+                        "the backup has a gap at entry " + gap.index() + ": waiting for a checkpoint after it");
+            }
         }
         return false;
     }

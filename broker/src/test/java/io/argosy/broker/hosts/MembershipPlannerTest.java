@@ -282,42 +282,51 @@ final class MembershipPlannerTest {
         ReplicaReport own = hosts.get(slot - 1).orElseThrow();
         boolean allEmpty = hosts.stream()
                 .allMatch(host -> host.isPresent() && host.get().group().isEmpty());
-        if (step instanceof Bootstrap) {
-            return allEmpty && bootstrapPermitted && own.id() == 1;
-        } else if (step instanceof FinishBootstrap finish) {
-            return own.group().isEmpty()
-                    && groupViewAtHost(hosts, finish.sourceHostSlot())
-                            .memberByStoreUuid(own.storeId())
-                            .isPresent();
-        } else if (step instanceof ChangeId change) {
-            return own.wasNeverMember()
-                    && change.id() != own.id()
-                    && HostList.hostSlotOf(change.id()) == slot
-                    && (change.id() != slot || allEmpty);
-        } else if (step instanceof Join join) {
-            GroupView leader = groupViewAtHost(hosts, join.leaderHostSlot());
-            return leader.leading()
-                    && !leader.retiredIds().contains(own.id())
-                    && leader.members().stream()
-                            .noneMatch(m -> m.storeId().equals(own.storeId())
-                                    || (HostList.hostSlotOf(m.id()) == slot && m.id() >= own.id()));
-        } else if (step instanceof Remove remove) {
-            GroupView leader = groupViewAtHost(hosts, remove.leaderHostSlot());
-            return leader.leading()
-                    && HostList.hostSlotOf(remove.id()) == slot
-                    && remove.id() < own.id()
-                    && leader.memberByStoreUuid(own.storeId())
-                            .filter(self -> self.voter() || self.caughtUp())
-                            .isPresent();
-        } else if (step instanceof Promote promote) {
-            GroupView leader = groupViewAtHost(hosts, promote.leaderHostSlot());
-            return leader.leading()
-                    && leader.members().stream()
-                            .filter(m -> HostList.hostSlotOf(m.id()) == slot)
-                            .toList()
-                            .equals(List.of(new Member(own.id(), own.storeId(), false, true)));
+        switch (step) {
+            case Bootstrap _ -> {
+                return allEmpty && bootstrapPermitted && own.id() == 1;
+            }
+            case FinishBootstrap finish -> {
+                return own.group().isEmpty()
+                        && groupViewAtHost(hosts, finish.sourceHostSlot())
+                                .memberByStoreUuid(own.storeId())
+                                .isPresent();
+            }
+            case ChangeId change -> {
+                return own.wasNeverMember()
+                        && change.id() != own.id()
+                        && HostList.hostSlotOf(change.id()) == slot
+                        && (change.id() != slot || allEmpty);
+            }
+            case Join join -> {
+                GroupView leader = groupViewAtHost(hosts, join.leaderHostSlot());
+                return leader.leading()
+                        && !leader.retiredIds().contains(own.id())
+                        && leader.members().stream()
+                                .noneMatch(m -> m.storeId().equals(own.storeId())
+                                        || (HostList.hostSlotOf(m.id()) == slot && m.id() >= own.id()));
+            }
+            case Remove remove -> {
+                GroupView leader = groupViewAtHost(hosts, remove.leaderHostSlot());
+                return leader.leading()
+                        && HostList.hostSlotOf(remove.id()) == slot
+                        && remove.id() < own.id()
+                        && leader.memberByStoreUuid(own.storeId())
+                                .filter(self -> self.voter() || self.caughtUp())
+                                .isPresent();
+            }
+            case Promote promote -> {
+                GroupView leader = groupViewAtHost(hosts, promote.leaderHostSlot());
+                return leader.leading()
+                        && leader.members().stream()
+                                .filter(m -> HostList.hostSlotOf(m.id()) == slot)
+                                .toList()
+                                .equals(List.of(new Member(own.id(), own.storeId(), false, true)));
+            }
+            default -> {
+                return true;
+            }
         }
-        return true;
     }
 
     private static GroupView groupViewAtHost(List<Optional<ReplicaReport>> hosts, int slot) {

@@ -416,7 +416,7 @@ final class PromoterTest {
                 if (key.equals("g1/")) {
                     store.setFaults(FaultPolicy.NONE);
                     append();
-                    var unused = replayer().replayStep();
+                    var _ = replayer().replayStep();
                     store.setFaults(this);
                 }
                 return Fault.NONE;
@@ -449,7 +449,7 @@ final class PromoterTest {
 
         assertThatThrownBy(() -> promoter.promote(COPY_REQUEST, OPERATOR)).hasMessageContaining("injected fault");
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
-        var unused = replayer().replayStep();
+        var _ = replayer().replayStep();
 
         assertThat(replayer().progress().problem()).contains("injected fault");
     }
@@ -1083,7 +1083,7 @@ final class PromoterTest {
         append();
         // A failed request makes the replay start a new pass, whose end is the current end of the backup.
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
-        var unused = replayer().replayStep();
+        var _ = replayer().replayStep();
         store.setFaults(FaultPolicy.NONE);
 
         List<Integer> percents = new ArrayList<>();

@@ -566,6 +566,10 @@ final class UndoTest {
 
     @Test
     void immediateOptionEndsTheGracePeriod() {
+        expireMessagesImmediately();
+    }
+
+    private void expireMessagesImmediately() {
         leader.commit(batch(ORDERS_ID, 5));
         setRetention(Duration.ofHours(1), 600);
 
@@ -577,7 +581,7 @@ final class UndoTest {
 
     @Test
     void expiredMessagesDoNotReturnWithALongerRetention() {
-        immediateOptionEndsTheGracePeriod();
+        expireMessagesImmediately();
         setRetention(THREE_DAYS, 700);
         restart();
         assertThat(messageCount(ORDERS_ID)).isZero();

@@ -38,7 +38,7 @@ final class ArgosyAdapter implements ClientAdapter {
 
     @Override
     public void startConsumer(Settings settings, Consumer<ByteBuffer> listener) {
-        var unused = connect(settings)
+        var _ = connect(settings)
                 .pushConsumer(settings.topic())
                 .subscribe(settings.topic())
                 .listener(message -> {

@@ -54,7 +54,7 @@ final class GrpcAdapter implements ClientAdapter {
 
     @Override
     public void startConsumer(Settings settings, Consumer<ByteBuffer> listener) throws ClientException {
-        var unused = provider.newPushConsumerBuilder()
+        var _ = provider.newPushConsumerBuilder()
                 .setClientConfiguration(configuration(settings))
                 .setConsumerGroup(settings.topic())
                 .setSubscriptionExpressions(Map.of(settings.topic(), FilterExpression.SUB_ALL))

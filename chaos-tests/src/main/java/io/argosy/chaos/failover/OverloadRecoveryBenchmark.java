@@ -178,7 +178,7 @@ public final class OverloadRecoveryBenchmark implements Callable<Integer> {
         } catch (Exception e) {
             sent = CompletableFuture.failedFuture(e);
         }
-        var unused = sent.whenComplete((receipt, failure) -> {
+        var _ = sent.whenComplete((receipt, failure) -> {
             inFlight.decrementAndGet();
             if (failure == null) {
                 acknowledged.incrementAndGet();

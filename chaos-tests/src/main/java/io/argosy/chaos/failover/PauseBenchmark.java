@@ -168,7 +168,7 @@ public final class PauseBenchmark implements Callable<Integer> {
                 .filter(each -> (each == leader) == failure.affectsLeader())
                 .findFirst()
                 .orElseThrow();
-        replicasByLastFailure.remove(replica);
+        replicasByLastFailure.remove(/* element */ replica);
         replicasByLastFailure.add(replica);
 
         timed.forEach(workload -> workload.setBurst(true));

@@ -157,7 +157,7 @@ public final class GroupsRun implements Callable<Integer> {
             expectExitCode(0, "cluster status", tools.cliResult(withTimeoutOption("cluster", "status")));
 
             load.stopSending();
-            boolean unused = PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> allConsumedBefore(checker, Long.MAX_VALUE));
+            boolean _ = PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> allConsumedBefore(checker, Long.MAX_VALUE));
         }
         return checker;
     }
@@ -275,7 +275,7 @@ public final class GroupsRun implements Callable<Integer> {
         if (dueMillis > 0) {
             message.deliverAt(Instant.ofEpochMilli(dueMillis));
         }
-        var unused = producer.sendAsync(message.build()).whenComplete((receipt, failure) -> {
+        var _ = producer.sendAsync(message.build()).whenComplete((receipt, failure) -> {
             if (failure == null) {
                 checker.onBacklogMessage(body, dueMillis, System.currentTimeMillis());
             } else {

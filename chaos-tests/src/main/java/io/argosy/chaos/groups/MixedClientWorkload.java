@@ -103,7 +103,7 @@ final class MixedClientWorkload implements AutoCloseable {
                     for (int number = 0; !stopping.get(); number++) {
                         String body = name + "-" + number;
                         room.acquireUninterruptibly();
-                        var unused = send.apply(body).whenComplete((receipt, failure) -> {
+                        var _ = send.apply(body).whenComplete((receipt, failure) -> {
                             if (failure == null) {
                                 checker.onSendAcked(name, body, System.currentTimeMillis());
                             } else {
@@ -160,7 +160,7 @@ final class MixedClientWorkload implements AutoCloseable {
                 default -> {}
             }
         });
-        var unused = program.output().whenComplete((nothing, failure) -> {
+        var _ = program.output().whenComplete((nothing, failure) -> {
             if (!program.hasStoppedSending()) {
                 checker.onSendFailed(name, Objects.toString(failure, "the client has exited"));
             }

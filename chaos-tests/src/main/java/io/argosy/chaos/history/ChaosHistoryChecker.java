@@ -175,7 +175,7 @@ public final class ChaosHistoryChecker {
                 block.dueTimes[i] = earliestTime(block.dueTimes[i], toHistoryTableMillis(event.startNanos()));
             case DELIVERED -> onDelivered(event, block.deliveriesOf(event.groupOrMessageKindOrdinal()), i);
             case ACKNOWLEDGING -> {
-                GroupDeliveries unused = recordAckStart(event, block, i);
+                var _ = recordAckStart(event, block, i);
                 onProcessingEnded(event);
             }
             case FAILED -> onProcessingEnded(event);

@@ -158,10 +158,10 @@ final class ArgosyChaosConsumers {
                 .acknowledge(ChaosConsumerGroup.PROCESSING.groupName(), message)
                 .add(Message.of(ChaosConsumerGroup.RESULTS_TOPIC, message.body()));
         try {
-            var unused = step.send();
+            var _ = step.send();
         } catch (ArgosyException.UnknownOutcome e) {
             // The send may or may not have succeeded. Sending the same atomic operation again cannot apply it twice.
-            var unused = step.send();
+            var _ = step.send();
         }
     }
 

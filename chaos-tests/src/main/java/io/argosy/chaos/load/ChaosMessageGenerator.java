@@ -83,7 +83,7 @@ final class ChaosMessageGenerator {
         this.weightedKinds = weightedMessageKinds(client.supportedKinds(), wanted);
         this.messageGroups = messageGroups;
         this.backlogMax = BACKLOG_SECONDS_MAX * rate;
-        var unused = scheduler.scheduleAtFixedRate(
+        var _ = scheduler.scheduleAtFixedRate(
                 this::sendNextOrExitOnError, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
     }
 
@@ -183,7 +183,7 @@ final class ChaosMessageGenerator {
     }
 
     private <T> void trackOutcome(long id, CompletableFuture<T> call, Consumer<T> good, Runnable done) {
-        var unused = call.whenComplete((result, failure) -> {
+        var _ = call.whenComplete((result, failure) -> {
             long now = System.nanoTime();
             if (failure == null) {
                 good.accept(result);
@@ -215,7 +215,7 @@ final class ChaosMessageGenerator {
 
     private void recall(long id, ChaosProducer.DelayedMessage waiting) {
         inFlightSends.register();
-        var unused = waiting.recall().whenComplete((recalled, failure) -> {
+        var _ = waiting.recall().whenComplete((recalled, failure) -> {
             long now = System.nanoTime();
             if (failure != null) {
                 history.add(HistoryEvent.recallOutcomeUnknown(id, now));
@@ -238,7 +238,7 @@ final class ChaosMessageGenerator {
         if (commits) {
             history.add(HistoryEvent.transactionCommitStarted(id, System.nanoTime()));
         }
-        var unused = half.end(commits).whenComplete((nothing, failure) -> {
+        var _ = half.end(commits).whenComplete((nothing, failure) -> {
             long now = System.nanoTime();
             // Ignore a failure of the commit or rollback request. The broker then asks a producer for the transaction's
             // status, and gets the same decision.

@@ -65,7 +65,7 @@ final class RocketMqChaosConsumers {
             throws ClientException {
         MessageListener listener = view -> work.test(body(view)) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
         RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
-        var unused = ClientStartupRetrier.retry(
+        var _ = ClientStartupRetrier.retry(
                 () -> client.pushConsumer(group.groupName(), group.topic().topicName(), listener));
     }
 

@@ -61,7 +61,7 @@ public final class StuckMain implements Callable<Integer> {
         DeliveryEventRecorder recorder = new DeliveryEventRecorder(new HistoryEventWriter(facts), number, false);
         switch (type) {
             case PUSH -> {
-                var unused = client().pushConsumer(STUCK.groupName())
+                var _ = client().pushConsumer(STUCK.groupName())
                         .subscribe(STUCK.topic().topicName())
                         .listener(message ->
                                 tryProcess(recorder, message.body()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)

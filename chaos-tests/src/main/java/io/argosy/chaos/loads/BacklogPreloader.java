@@ -47,7 +47,7 @@ final class BacklogPreloader {
                 Producer producer = client.producer().build()) {
             for (int i = 0; i < count; i++) {
                 room.acquire();
-                var unused = send.apply(producer, i).whenComplete((receipt, failure) -> {
+                var _ = send.apply(producer, i).whenComplete((receipt, failure) -> {
                     if (failure != null) {
                         failed.incrementAndGet();
                     }

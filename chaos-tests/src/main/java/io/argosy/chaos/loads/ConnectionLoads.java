@@ -103,7 +103,7 @@ public final class ConnectionLoads implements Callable<Integer> {
 
     private void sendTenMessages(Producer producer, Message message) {
         for (int i = 0; i < 10; i++) {
-            var unused = producer.sendAsync(message).whenComplete((receipt, failure) -> {
+            var _ = producer.sendAsync(message).whenComplete((receipt, failure) -> {
                 if (failure != null) {
                     failedSends.incrementAndGet();
                 }

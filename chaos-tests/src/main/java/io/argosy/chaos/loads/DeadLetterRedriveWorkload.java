@@ -47,7 +47,7 @@ final class DeadLetterRedriveWorkload implements StressWorkload {
         AtomicInteger got = new AtomicInteger();
         // Closing the client also closes the consumer.
         try (ArgosyClient client = BacklogPreloader.client(cluster)) {
-            PushConsumer unused = client.pushConsumer(group)
+            PushConsumer _ = client.pushConsumer(group)
                     .subscribe(topic)
                     .listener(message -> {
                         got.incrementAndGet();

@@ -121,7 +121,7 @@ final class RecordingWorkload implements AutoCloseable {
                 callAndRecordTiming(message.sendRequest, () -> send(message, pauseMillis))
                         .filter(resolution -> waits && !staysUnresolved)
                         .ifPresent(resolution -> {
-                            var unused = threads.schedule(
+                            var _ = threads.schedule(
                                     () -> callAndRecordTiming(message.endTransactionOrRecallRequest, resolution),
                                     pauseMillis,
                                     MILLISECONDS);
@@ -187,7 +187,7 @@ final class RecordingWorkload implements AutoCloseable {
             // unacknowledged messages, and not just one committed offset per queue.
             if (message.id % 10 != 0 || view.getDeliveryAttempt() > 1) {
                 message.ackRequest.recordStart(System.currentTimeMillis());
-                var unused = consumer.ackAsync(view).whenComplete((nothing, failure) -> {
+                var _ = consumer.ackAsync(view).whenComplete((nothing, failure) -> {
                     if (failure == null) {
                         message.ackRequest.recordSuccess(System.currentTimeMillis());
                     } else {

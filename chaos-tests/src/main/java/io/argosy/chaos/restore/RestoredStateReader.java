@@ -52,7 +52,7 @@ final class RestoredStateReader {
             long soonMillis = System.currentTimeMillis() + TIMEOUT.toMillis();
             // Wait until all delayed messages that are due have entered their queues. Ignore a timeout, because the
             // checker later reports any that have not.
-            boolean unused = PollingWaiter.waitUntil(TIMEOUT, () -> {
+            boolean _ = PollingWaiter.waitUntil(TIMEOUT, () -> {
                 timers.clear();
                 timers.addAll(admin.stubOf(cluster, leader)
                         .listTimers(ListTimersRequest.getDefaultInstance())
@@ -92,7 +92,7 @@ final class RestoredStateReader {
         Set<Long> delivered = new HashSet<>();
         var clients = new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT);
         try (SimpleConsumer consumer = clients.simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1))) {
-            boolean unused = PollingWaiter.waitUntil(TIMEOUT, () -> {
+            boolean _ = PollingWaiter.waitUntil(TIMEOUT, () -> {
                 List<MessageView> batch;
                 do {
                     batch = consumer.receive(32, TIMEOUT);

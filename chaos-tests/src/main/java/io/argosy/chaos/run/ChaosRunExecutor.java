@@ -242,7 +242,7 @@ final class ChaosRunExecutor {
             throw new IllegalStateException("the clients did not begin to send");
         }
         // Give the consumers time to catch up, but continue even if they do not: consumer lag violates no guarantee.
-        boolean unused = PollingWaiter.waitUntil(
+        boolean _ = PollingWaiter.waitUntil(
                 SHORT_DELIVERY_TIMEOUT,
                 () -> outstandingMessageCount(groups) < TOLERATED_CONSUMER_LAG_SECONDS * options.messagesPerSecond);
     }
@@ -253,7 +253,7 @@ final class ChaosRunExecutor {
                 .mapToLong(cluster::commitIndex)
                 .max()
                 .orElse(0);
-        boolean unused = PollingWaiter.waitUntil(
+        boolean _ = PollingWaiter.waitUntil(
                 SHORT_DELIVERY_TIMEOUT,
                 () -> members.replicaIds().stream().allMatch(replica -> cluster.commitIndex(replica) >= committed));
         return committed;

@@ -28,6 +28,6 @@ final class ClusterMembers {
     }
 
     void remove(int replica) {
-        replicas.remove((Integer) replica);
+        replicas.remove(/* element */ (Integer) replica);
     }
 }

@@ -40,7 +40,7 @@ final class CompoundFaults {
                     context.cluster().kill(leader);
                     // The network proxies still hold bytes that the killed leader had sent. Reset the connections
                     // between replicas, so that those bytes are never delivered.
-                    int unused = context.linkProxies().resetPeerConnections();
+                    var _ = context.linkProxies().resetPeerConnections();
                     ways.forEach(Direction::heal);
                     if (!PollingWaiter.waitUntil(
                             FAILOVER_TIMEOUT, () -> context.findLeader().isPresent())) {

@@ -67,7 +67,7 @@ record FaultInjectionContext(
     /** Returns all replicas except the given one, in random order. */
     List<Integer> followers(int leader) {
         List<Integer> others = new ArrayList<>(members());
-        others.remove((Integer) leader);
+        others.remove(/* element */ (Integer) leader);
         Collections.shuffle(others, random);
         return others;
     }

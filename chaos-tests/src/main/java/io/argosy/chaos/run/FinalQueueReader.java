@@ -133,7 +133,7 @@ final class FinalQueueReader implements AutoCloseable {
             List<QueueRef> queues = client.queues(topic);
             // Check that the topic exists by reading an offset, which throws if it does not. The route cannot tell:
             // with topic auto-creation, it lists queues even for a topic that does not exist yet.
-            long unused = reader.beginningOffset(queues.get(0));
+            var _ = reader.beginningOffset(queues.get(0));
             return queues;
         } catch (ArgosyException.Refused unknown) {
             return List.of();

@@ -40,7 +40,7 @@ final class HistoryFileTailer implements AutoCloseable {
         for (ClientLibrary library : ClientLibrary.values()) {
             acks.put(library, new AckTimestampRecorder());
         }
-        var unused = poller.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = poller.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** @param file a history file written by a {@link io.argosy.chaos.history.HistoryEventWriter} */

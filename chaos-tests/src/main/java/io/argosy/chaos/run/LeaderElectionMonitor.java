@@ -25,7 +25,7 @@ final class LeaderElectionMonitor implements AutoCloseable {
         this.cluster = cluster;
         this.members = members;
         this.history = history;
-        var unused = poller.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = poller.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void poll() {

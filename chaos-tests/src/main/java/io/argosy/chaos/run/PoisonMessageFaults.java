@@ -17,7 +17,6 @@ import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
-import io.argosy.client.SendReceipt;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -122,10 +121,9 @@ final class PoisonMessageFaults {
             FaultInjectionContext context, Producer producer, long id, ChaosMessageKind kind) {
         ChaosHistoryChecker history = context.tailer().history();
         history.add(HistoryEvent.sent(id, kind, 0, System.nanoTime(), 0));
-        SendReceipt unused =
-                producer.send(Message.builder(ChaosConsumerGroup.STUCK.topic().topicName(), TestMessageBody.of(id, 100))
-                        .messageGroup("stuck-" + (id >>> 32))
-                        .build());
+        var _ = producer.send(Message.builder(ChaosConsumerGroup.STUCK.topic().topicName(), TestMessageBody.of(id, 100))
+                .messageGroup("stuck-" + (id >>> 32))
+                .build());
         history.add(HistoryEvent.stored(id, System.nanoTime()));
     }
 
@@ -133,7 +131,7 @@ final class PoisonMessageFaults {
         BlockedGroup line = sendPoisonedMessageGroup(context);
         for (int i = 0; i < CRASHES_MAX && !line.wasUnblocked(context); i++) {
             try (ConsumerProcess consumer = new ConsumerProcess(context, line, type, true)) {
-                boolean unused = PollingWaiter.waitUntil(
+                boolean _ = PollingWaiter.waitUntil(
                         RESUME_TIMEOUT, () -> !consumer.process.isAlive() || line.wasUnblocked(context));
             }
         }

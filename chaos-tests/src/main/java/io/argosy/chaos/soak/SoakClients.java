@@ -127,7 +127,7 @@ final class SoakClients {
         });
         resources.push(program);
         remotingProgram = Optional.of(program);
-        var unused = program.output()
+        var _ = program.output()
                 .whenComplete((nothing, failure) ->
                         tracker.reportAnomaly("client errors", Objects.toString(failure, "the client has exited")));
         program.sendCommand("orderly", "remoting", "remoting");

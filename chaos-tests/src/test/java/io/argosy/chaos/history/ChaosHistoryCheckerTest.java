@@ -39,7 +39,7 @@ class ChaosHistoryCheckerTest {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** Builds a history. Times are in milliseconds. */
-    private static final class HistoryBuilder {
+    static final class HistoryBuilder {
         private final ChaosHistoryChecker history = new ChaosHistoryChecker(0, 0);
 
         HistoryBuilder sent(long id, ChaosMessageKind kind, long atMillis) {

@@ -283,7 +283,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (leftNanos <= 0) {
                     return Optional.empty();
                 }
-                long unused = notEmpty.awaitNanos(Math.min(leftNanos, BROKER_RESTORE_CHECK_INTERVAL.toNanos()));
+                var _ = notEmpty.awaitNanos(Math.min(leftNanos, BROKER_RESTORE_CHECK_INTERVAL.toNanos()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -389,7 +389,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             stop();
             reloadingPosition = true;
             int lookup = nextFetchGeneration();
-            var unused = resumeOffsetLookup
+            var _ = resumeOffsetLookup
                     .apply(queue)
                     .whenComplete((offset, failed) -> runIfCurrentGeneration(lookup, () -> {
                         if (failed == null) {

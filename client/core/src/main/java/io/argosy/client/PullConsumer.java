@@ -172,7 +172,7 @@ public final class PullConsumer implements AutoCloseable {
     /** Stops reading an assigned queue, without committing its position. */
     public void unassign(QueueRef queue) {
         subscriptions.requireUnsubscribed(queue.topic());
-        OptionalLong unused = buffer.stopQueue(queue);
+        var _ = buffer.stopQueue(queue);
     }
 
     /** Returns a snapshot of the queues that this consumer reads, whether assigned or from a subscription. */

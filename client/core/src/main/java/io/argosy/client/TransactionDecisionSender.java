@@ -195,7 +195,7 @@ final class TransactionDecisionSender {
         }
 
         private void send(List<PendingDecision<Decision>> ends, Runnable next) {
-            var unused = call(buildRequest(ends), ends).whenComplete((response, failure) -> {
+            var _ = call(buildRequest(ends), ends).whenComplete((response, failure) -> {
                 next.run();
                 if (failure != null) {
                     ends.forEach(end -> end.result.completeExceptionally(failure));
@@ -265,7 +265,7 @@ final class TransactionDecisionSender {
         }
 
         private void sendUnbatched(PendingDecision<EndTransactionRequest> end, Runnable next) {
-            var unused = link.request(
+            var _ = link.request(
                             new RequestTarget.Group(brokerGroup),
                             MessagingServiceGrpc.getEndTransactionMethod(),
                             end.decision,
@@ -286,7 +286,7 @@ final class TransactionDecisionSender {
         private void sendBatch(List<PendingDecision<EndTransactionRequest>> ends, Runnable next) {
             EndTransactionsRequest.Builder request = EndTransactionsRequest.newBuilder();
             ends.forEach(end -> request.addEnds(end.decision));
-            var unused = call(request.build(), ends).whenComplete((response, failure) -> {
+            var _ = call(request.build(), ends).whenComplete((response, failure) -> {
                 boolean unknown = failure != null && isUnimplemented(failure);
                 if (unknown) {
                     synchronized (this) {

@@ -134,7 +134,7 @@ final class ArgosyClusterTest {
         client.admin().createGroup("retrying", new GroupOptions().delays(TEN_MINUTES));
         producer.send(message("retried", "one"));
         List<Instant> attempts = new CopyOnWriteArrayList<>();
-        PushConsumer unused = client.pushConsumer("retrying")
+        PushConsumer _ = client.pushConsumer("retrying")
                 .subscribe("retried")
                 .listener(message -> {
                     attempts.add(cluster.clock().instant());
@@ -157,7 +157,7 @@ final class ArgosyClusterTest {
         producer.send(message("pushed", "slow"));
         BlockingQueue<String> heard = new LinkedBlockingQueue<>();
         CountDownLatch done = new CountDownLatch(1);
-        PushConsumer unused = client.pushConsumer("pushing")
+        PushConsumer _ = client.pushConsumer("pushing")
                 .subscribe("pushed")
                 .concurrency(4)
                 .listener(message -> {
@@ -203,7 +203,7 @@ final class ArgosyClusterTest {
                         },
                         "checked")
                 .build();
-        var unused = asked.sendInTransaction(message("checked", "paid"));
+        var _ = asked.sendInTransaction(message("checked", "paid"));
         assertThat(cluster.bodies("checked")).isEmpty();
 
         // Four, because in real time those would outlast the patience: 6 s, and 30 s for each further one.

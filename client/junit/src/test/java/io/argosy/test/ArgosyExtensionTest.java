@@ -223,7 +223,7 @@ final class ArgosyExtensionTest {
                 ArgosyClient client =
                         used.client().requestTimeout(Duration.ofSeconds(60)).build()) {
             Producer producer = client.producer().build();
-            PushConsumer unused = client.pushConsumer("kept")
+            PushConsumer _ = client.pushConsumer("kept")
                     .subscribe("kept")
                     .listener(message -> {
                         sizes.add(message.bodySizeBytes());

@@ -75,7 +75,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
 
     @Override
     public void stop(Runnable callback) {
-        var unused = close().thenRun(callback);
+        var _ = close().thenRun(callback);
     }
 
     /** Closes all consumers in parallel, so that none receives new messages while another is finishing. */
@@ -83,7 +83,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
         CompletableFuture<Void> end = consumersClosed;
         if (running) {
             running = false;
-            var unused = CompletableFuture.allOf(consumers.stream()
+            var _ = CompletableFuture.allOf(consumers.stream()
                             .map(consumer -> CompletableFuture.runAsync(
                                     consumer::close, task -> new Thread(task, "argosy-listeners-stop").start()))
                             .toArray(CompletableFuture[]::new))

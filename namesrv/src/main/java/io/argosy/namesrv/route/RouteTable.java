@@ -340,7 +340,7 @@ public final class RouteTable {
             task.run();
             return;
         }
-        var unused = complete.thenRun(task).exceptionally(failure -> {
+        var _ = complete.thenRun(task).exceptionally(failure -> {
             log.error("a route query that waited for the brokers to register failed", failure);
             return null;
         });

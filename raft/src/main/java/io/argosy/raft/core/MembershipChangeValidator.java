@@ -43,20 +43,24 @@ final class MembershipChangeValidator {
 
     ValidationResult validate(MembershipChange change, Membership now, long nowNanos) {
         try {
-            if (change instanceof MembershipChange.AddLearner add) {
-                return validateAddition(add.member(), now);
-            } else if (change instanceof MembershipChange.Promote promote) {
-                return validatePromotion(promote.id(), now, nowNanos);
-            } else if (change instanceof MembershipChange.Remove remove) {
-                return validateRemoval(remove.id(), now, nowNanos);
-            } else if (change instanceof MembershipChange.SetPriority prioritise) {
-                return now.member(prioritise.id()).isEmpty()
-                        ? denyUnknownReplica(prioritise.id(), now)
-                        : new ValidationResult.Allowed(now.withPriority(prioritise.id(), prioritise.priority()));
-            } else if (change instanceof MembershipChange.ChangeFlush changeFlush) {
-                return new ValidationResult.Allowed(now.withFlushMode(changeFlush.flush()));
-            } else {
-                throw new AssertionError(change);
+            switch (change) {
+                case MembershipChange.AddLearner add -> {
+                    return validateAddition(add.member(), now);
+                }
+                case MembershipChange.Promote promote -> {
+                    return validatePromotion(promote.id(), now, nowNanos);
+                }
+                case MembershipChange.Remove remove -> {
+                    return validateRemoval(remove.id(), now, nowNanos);
+                }
+                case MembershipChange.SetPriority prioritise -> {
+                    return now.member(prioritise.id()).isEmpty()
+                            ? denyUnknownReplica(prioritise.id(), now)
+                            : new ValidationResult.Allowed(now.withPriority(prioritise.id(), prioritise.priority()));
+                }
+                case MembershipChange.ChangeFlush changeFlush -> {
+                    return new ValidationResult.Allowed(now.withFlushMode(changeFlush.flush()));
+                }
             }
         } catch (IllegalArgumentException e) {
             return deny(Reason.TOO_LARGE, String.valueOf(e.getMessage()));

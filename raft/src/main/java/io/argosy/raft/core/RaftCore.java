@@ -242,33 +242,27 @@ public final class RaftCore {
         // (Raft dissertation, 4.1). A removed replica still cannot force an election, because vote requests are
         // rejected while a leader is alive (R12).
         int peer = replicator.positionInPeerArray(from);
-        if (message instanceof AppendRequest m) {
-            onAppend(from, m);
-        } else if (message instanceof AppendResponse m) {
-            if (peer >= 0 && checkResponseTermOrStepDown(m.term())) {
-                replicator.onAppendResponse(replicator.peers()[peer], m, this.nowNanos);
-                advanceCommit();
-                sendTimeoutNow();
+        switch (message) {
+            case AppendRequest m -> onAppend(from, m);
+            case AppendResponse m -> {
+                if (peer >= 0 && checkResponseTermOrStepDown(m.term())) {
+                    replicator.onAppendResponse(replicator.peers()[peer], m, this.nowNanos);
+                    advanceCommit();
+                    sendTimeoutNow();
+                }
             }
-        } else if (message instanceof Heartbeat m) {
-            onHeartbeat(from, m);
-        } else if (message instanceof HeartbeatResponse m) {
-            if (peer >= 0 && checkResponseTermOrStepDown(m.term())) {
-                replicator.onHeartbeatResponse(replicator.peers()[peer], m, this.nowNanos);
-                confirmReads();
+            case Heartbeat m -> onHeartbeat(from, m);
+            case HeartbeatResponse m -> {
+                if (peer >= 0 && checkResponseTermOrStepDown(m.term())) {
+                    replicator.onHeartbeatResponse(replicator.peers()[peer], m, this.nowNanos);
+                    confirmReads();
+                }
             }
-        } else if (message instanceof VoteRequest m) {
-            onVoteRequest(from, m);
-        } else if (message instanceof VoteResponse m) {
-            onVoteResponse(from, m);
-        } else if (message instanceof LeaderResigned m) {
-            onLeaderResigned(from, m);
-        } else if (message instanceof TimeoutNow m) {
-            onTimeoutNow(from, m);
-        } else if (message instanceof SnapshotOffer m) {
-            onSnapshotOffer(from, m);
-        } else {
-            throw new AssertionError(message);
+            case VoteRequest m -> onVoteRequest(from, m);
+            case VoteResponse m -> onVoteResponse(from, m);
+            case LeaderResigned m -> onLeaderResigned(from, m);
+            case TimeoutNow m -> onTimeoutNow(from, m);
+            case SnapshotOffer m -> onSnapshotOffer(from, m);
         }
     }
 

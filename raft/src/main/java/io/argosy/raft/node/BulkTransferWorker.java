@@ -223,7 +223,7 @@ final class BulkTransferWorker implements SteppedWorker {
     private final class TransportFetchClient implements BulkFetchClient {
         @Override
         public void send(ReplicaId peer, BulkTransferMessages.Request request, CompletionHandler receiver) {
-            var unused = transport.sendBulkRequest(peer, request).whenComplete((response, failure) -> {
+            var _ = transport.sendBulkRequest(peer, request).whenComplete((response, failure) -> {
                 if (failure != null) {
                     log.debug("bulk call failed peer={} request={} reason={}", peer, request, failure.toString());
                 }

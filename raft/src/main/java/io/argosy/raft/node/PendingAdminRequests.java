@@ -32,20 +32,19 @@ final class PendingAdminRequests {
     }
 
     void track(RaftAdminDecision decision, CompletableFuture<RaftAdminResult> response, long nowNanos) {
-        if (decision instanceof RaftAdminDecision.Appended appended) {
-            changes.add(new PendingChange(appended.index(), appended.term(), response));
-        } else if (decision instanceof RaftAdminDecision.TransferStarted handing) {
-            transfer.ifPresent(older -> older.response.complete(new RaftAdminResult.Unknown()));
-            transfer = Optional.of(
-                    new PendingTransfer(handing.target(), nowNanos + leadershipTransferTimeoutNanos, response));
-        } else if (decision instanceof RaftAdminDecision.Allowed) {
-            response.complete(new RaftAdminResult.Done());
-        } else if (decision instanceof RaftAdminDecision.NotLeader notLeader) {
-            response.complete(new RaftAdminResult.NotLeader(notLeader.leader()));
-        } else if (decision instanceof RaftAdminDecision.Rejected rejected) {
-            response.complete(new RaftAdminResult.Rejected(rejected.reason()));
-        } else {
-            throw new AssertionError(decision);
+        switch (decision) {
+            case RaftAdminDecision.Appended appended ->
+                changes.add(new PendingChange(appended.index(), appended.term(), response));
+            case RaftAdminDecision.TransferStarted handing -> {
+                transfer.ifPresent(older -> older.response.complete(new RaftAdminResult.Unknown()));
+                transfer = Optional.of(
+                        new PendingTransfer(handing.target(), nowNanos + leadershipTransferTimeoutNanos, response));
+            }
+            case RaftAdminDecision.Allowed _ -> response.complete(new RaftAdminResult.Done());
+            case RaftAdminDecision.NotLeader notLeader ->
+                response.complete(new RaftAdminResult.NotLeader(notLeader.leader()));
+            case RaftAdminDecision.Rejected rejected ->
+                response.complete(new RaftAdminResult.Rejected(rejected.reason()));
         }
     }
 

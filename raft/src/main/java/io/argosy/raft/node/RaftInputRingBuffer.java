@@ -71,24 +71,24 @@ final class RaftInputRingBuffer {
     private long count;
 
     void recordInput(RaftLoopEvent input, long nowNanos) {
-        if (input instanceof RaftLoopEvent.MessageReceived received) {
-            recordMessage(received.from().value(), received.message(), nowNanos);
-        } else if (input instanceof RaftProposal proposal) {
-            append(Kind.PROPOSAL, 0, nowNanos, proposal.sizeBytes);
-        } else if (input instanceof RaftLoopEvent.ReadIndexRequested) {
-            append(Kind.READ, 0, nowNanos);
-        } else if (input instanceof RaftLoopEvent.PeerStateChanged peer) {
-            Kind kind = switch (peer.event()) {
-                case RESET -> Kind.PEER_RESET;
-                case UNREACHABLE -> Kind.PEER_UNREACHABLE;
-                case LOST -> Kind.PEER_LOST;
-            };
-            append(kind, peer.peer().value(), nowNanos, peer.session());
-        } else if (input instanceof RaftLoopEvent.LogReadCompleted read) {
-            writeValuesToNextSlot(read.session(), read.entries().size(), 0, 0, 0, 0);
-            append(Kind.LOG_READ, read.peer().value(), nowNanos);
-        } else {
-            append(Kind.OTHER, 0, nowNanos, RARE_EVENT_TYPES.indexOf(input.getClass()));
+        switch (input) {
+            case RaftLoopEvent.MessageReceived received ->
+                recordMessage(received.from().value(), received.message(), nowNanos);
+            case RaftProposal proposal -> append(Kind.PROPOSAL, 0, nowNanos, proposal.sizeBytes);
+            case RaftLoopEvent.ReadIndexRequested _ -> append(Kind.READ, 0, nowNanos);
+            case RaftLoopEvent.PeerStateChanged peer -> {
+                Kind kind = switch (peer.event()) {
+                    case RESET -> Kind.PEER_RESET;
+                    case UNREACHABLE -> Kind.PEER_UNREACHABLE;
+                    case LOST -> Kind.PEER_LOST;
+                };
+                append(kind, peer.peer().value(), nowNanos, peer.session());
+            }
+            case RaftLoopEvent.LogReadCompleted read -> {
+                writeValuesToNextSlot(read.session(), read.entries().size(), 0, 0, 0, 0);
+                append(Kind.LOG_READ, read.peer().value(), nowNanos);
+            }
+            default -> append(Kind.OTHER, 0, nowNanos, RARE_EVENT_TYPES.indexOf(input.getClass()));
         }
     }
 
@@ -106,46 +106,55 @@ final class RaftInputRingBuffer {
     }
 
     private void recordMessage(int from, RaftMessage message, long nowNanos) {
-        if (message instanceof AppendRequest m) {
-            int entries = m.entries().size();
-            writeValuesToNextSlot(m.term(), m.prevIndex(), m.prevTerm(), m.commitIndex(), m.session(), entries);
-            append(Kind.APPEND_REQUEST, from, nowNanos);
-        } else if (message instanceof AppendResponse m) {
-            writeValuesToNextSlot(
-                    m.term(), toBit(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
-            append(Kind.APPEND_RESPONSE, from, nowNanos);
-        } else if (message instanceof Heartbeat m) {
-            writeValuesToNextSlot(
-                    m.term(),
-                    m.commitIndex(),
-                    m.readRound(),
-                    m.session(),
-                    m.appliedHashEndIndex(),
-                    m.appliedEntriesHash());
-            append(Kind.HEARTBEAT, from, nowNanos);
-        } else if (message instanceof HeartbeatResponse m) {
-            long diskSlow = toBit(m.diskSlow());
-            writeValuesToNextSlot(
-                    m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.logCompleteFromIndex());
-            append(Kind.HEARTBEAT_RESPONSE, from, nowNanos);
-        } else if (message instanceof VoteRequest m) {
-            long reason = m.leadershipTransfer() ? 1 : m.leaderLost() ? 2 : 0;
-            writeValuesToNextSlot(
-                    m.term(), m.lastIndex(), m.lastTerm(), toBit(m.preVote()), reason, toBit(m.backfilling()));
-            append(Kind.VOTE_REQUEST, from, nowNanos);
-        } else if (message instanceof VoteResponse m) {
-            int rejection = m.rejection().ordinal();
-            writeValuesToNextSlot(m.term(), toBit(m.granted()), toBit(m.preVote()), rejection, 0, 0);
-            append(Kind.VOTE_RESPONSE, from, nowNanos);
-        } else if (message instanceof TimeoutNow m) {
-            append(Kind.TIMEOUT_NOW, from, nowNanos, m.term());
-        } else if (message instanceof SnapshotOffer m) {
-            writeValuesToNextSlot(m.term(), m.prevIndex(), m.prevTerm(), 0, 0, 0);
-            append(Kind.SNAPSHOT_OFFER, from, nowNanos);
-        } else if (message instanceof LeaderResigned m) {
-            append(Kind.LEADER_RESIGNED, from, nowNanos, m.term());
-        } else {
-            throw new AssertionError(message);
+        switch (message) {
+            case AppendRequest m -> {
+                int entries = m.entries().size();
+                writeValuesToNextSlot(m.term(), m.prevIndex(), m.prevTerm(), m.commitIndex(), m.session(), entries);
+                append(Kind.APPEND_REQUEST, from, nowNanos);
+            }
+            case AppendResponse m -> {
+                writeValuesToNextSlot(
+                        m.term(), toBit(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
+                append(Kind.APPEND_RESPONSE, from, nowNanos);
+            }
+            case Heartbeat m -> {
+                writeValuesToNextSlot(
+                        m.term(),
+                        m.commitIndex(),
+                        m.readRound(),
+                        m.session(),
+                        m.appliedHashEndIndex(),
+                        m.appliedEntriesHash());
+                append(Kind.HEARTBEAT, from, nowNanos);
+            }
+            case HeartbeatResponse m -> {
+                long diskSlow = toBit(m.diskSlow());
+                writeValuesToNextSlot(
+                        m.term(),
+                        m.readRound(),
+                        m.durableIndex(),
+                        m.appliedIndex(),
+                        diskSlow,
+                        m.logCompleteFromIndex());
+                append(Kind.HEARTBEAT_RESPONSE, from, nowNanos);
+            }
+            case VoteRequest m -> {
+                long reason = m.leadershipTransfer() ? 1 : m.leaderLost() ? 2 : 0;
+                writeValuesToNextSlot(
+                        m.term(), m.lastIndex(), m.lastTerm(), toBit(m.preVote()), reason, toBit(m.backfilling()));
+                append(Kind.VOTE_REQUEST, from, nowNanos);
+            }
+            case VoteResponse m -> {
+                int rejection = m.rejection().ordinal();
+                writeValuesToNextSlot(m.term(), toBit(m.granted()), toBit(m.preVote()), rejection, 0, 0);
+                append(Kind.VOTE_RESPONSE, from, nowNanos);
+            }
+            case TimeoutNow m -> append(Kind.TIMEOUT_NOW, from, nowNanos, m.term());
+            case SnapshotOffer m -> {
+                writeValuesToNextSlot(m.term(), m.prevIndex(), m.prevTerm(), 0, 0, 0);
+                append(Kind.SNAPSHOT_OFFER, from, nowNanos);
+            }
+            case LeaderResigned m -> append(Kind.LEADER_RESIGNED, from, nowNanos, m.term());
         }
     }
 

@@ -804,118 +804,119 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void handleEvent(RaftLoopEvent input, long now) {
-        if (input instanceof RaftProposal proposal) {
-            inboxProposals.decrementAndGet();
-            inboxProposalBytes.addAndGet(-proposal.sizeBytes);
-            propose(proposal);
-        } else if (input instanceof RaftLoopEvent.MessageReceived received) {
-            inboxMessages.decrementAndGet();
-            inboxMessageBytes.addAndGet(-received.sizeBytes());
-            core.receive(received.from(), received.message(), now);
-            if (received.message() instanceof RaftMessage.Heartbeat heartbeat && heartbeat.term() == core.term()) {
-                followerReads.recordLeaderCommit(heartbeat.commitIndex(), now);
+        switch (input) {
+            case RaftProposal proposal -> {
+                inboxProposals.decrementAndGet();
+                inboxProposalBytes.addAndGet(-proposal.sizeBytes);
+                propose(proposal);
             }
-        } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
-            long context = ++lastReadContext;
-            waitingReads.put(context, read.response());
-            core.requestRead(context);
-        } else if (input instanceof RaftLoopEvent.PeerStateChanged peer) {
-            switch (peer.event()) {
-                case RESET -> core.onPeerStreamOpened(peer.peer(), peer.session());
-                case UNREACHABLE -> core.onPeerUnreachable(peer.peer());
-                case LOST -> core.onPeerProcessDied(peer.peer(), now);
+            case RaftLoopEvent.MessageReceived received -> {
+                inboxMessages.decrementAndGet();
+                inboxMessageBytes.addAndGet(-received.sizeBytes());
+                core.receive(received.from(), received.message(), now);
+                if (received.message() instanceof RaftMessage.Heartbeat heartbeat && heartbeat.term() == core.term()) {
+                    followerReads.recordLeaderCommit(heartbeat.commitIndex(), now);
+                }
             }
-        } else if (input instanceof RaftLoopEvent.LogReadCompleted read) {
-            core.onLogRead(read.peer(), read.session(), read.entries());
-        } else if (input instanceof RaftLoopEvent.RareEvent other) {
-            handleRareEvent(other, now);
-        } else {
-            throw new AssertionError(input);
+            case RaftLoopEvent.ReadIndexRequested read -> {
+                long context = ++lastReadContext;
+                waitingReads.put(context, read.response());
+                core.requestRead(context);
+            }
+            case RaftLoopEvent.PeerStateChanged peer -> {
+                switch (peer.event()) {
+                    case RESET -> core.onPeerStreamOpened(peer.peer(), peer.session());
+                    case UNREACHABLE -> core.onPeerUnreachable(peer.peer());
+                    case LOST -> core.onPeerProcessDied(peer.peer(), now);
+                }
+            }
+            case RaftLoopEvent.LogReadCompleted read -> core.onLogRead(read.peer(), read.session(), read.entries());
+            case RaftLoopEvent.RareEvent other -> handleRareEvent(other, now);
         }
     }
 
     private void propose(RaftProposal proposal) {
         RaftCore.ProposalDecision proposed = core.propose(EntryType.COMMAND, proposal.payload, proposal.payloadCrc);
-        if (proposed instanceof RaftCore.ProposalDecision.Accepted accepted) {
-            proposal.index = accepted.index();
-            proposal.term = accepted.term();
-            applier.registerWaiter(proposal);
-        } else if (proposed instanceof RaftCore.ProposalDecision.NotLeader notLeader) {
-            proposal.listener.accept(new ProposeResult.NotLeader(notLeader.leader()));
-        } else if (proposed instanceof RaftCore.ProposalDecision.Busy busy) {
-            proposal.listener.accept(new ProposeResult.Busy(busy.reason()));
-        } else {
-            throw new AssertionError(proposed);
+        switch (proposed) {
+            case RaftCore.ProposalDecision.Accepted accepted -> {
+                proposal.index = accepted.index();
+                proposal.term = accepted.term();
+                applier.registerWaiter(proposal);
+            }
+            case RaftCore.ProposalDecision.NotLeader notLeader ->
+                proposal.listener.accept(new ProposeResult.NotLeader(notLeader.leader()));
+            case RaftCore.ProposalDecision.Busy busy -> proposal.listener.accept(new ProposeResult.Busy(busy.reason()));
         }
     }
 
     private void handleRareEvent(RaftLoopEvent.RareEvent input, long now) {
-        if (input instanceof RaftLoopEvent.Adopted adopted) {
-            if (membership.isEmpty()) {
-                core.onJoinedGroup(adopted.membership(), now);
-                applyFlushMode(adopted.membership());
-                onReconfigured(adopted.membership());
-                log.info(
-                        "adopted into a group replica={} group={} membership={}",
-                        self,
-                        config.groupName(),
-                        adopted.membership());
+        switch (input) {
+            case RaftLoopEvent.Adopted adopted -> {
+                if (membership.isEmpty()) {
+                    core.onJoinedGroup(adopted.membership(), now);
+                    applyFlushMode(adopted.membership());
+                    onReconfigured(adopted.membership());
+                    log.info(
+                            "adopted into a group replica={} group={} membership={}",
+                            self,
+                            config.groupName(),
+                            adopted.membership());
+                }
+                adopted.response().complete(null);
             }
-            adopted.response().complete(null);
-        } else if (input instanceof RaftLoopEvent.Trimmed) {
-            notifyCoreOfTrim();
-            notifyCoreOfLogState();
-        } else if (input instanceof RaftLoopEvent.DamageFound) {
-            if (!raftLog.corruptRanges().isEmpty()) {
-                // Log only a summary, because RaftLog has already logged each corrupt range.
-                log.error(
-                        "entries are corrupt on this disk: they are not served, and this replica cannot be the"
-                                + " leader until it has fetched them from other replicas; no action is needed replica={} places={}",
-                        self,
-                        raftLog.corruptRanges().size());
+            case RaftLoopEvent.Trimmed _ -> {
+                notifyCoreOfTrim();
+                notifyCoreOfLogState();
             }
-            notifyCoreOfLogState();
-            bulkTransferWorker.scheduleLogRepairCheck();
-        } else if (input instanceof RaftLoopEvent.LogRepaired) {
-            core.onEntriesPrepended(raftLog.firstIndex(), raftLog.terms());
-            notifyCoreOfLogState();
-            if (raftLog.corruptRanges().isEmpty()) {
-                log.info("the log is complete replica={} firstIndex={}", self, raftLog.firstIndex());
+            case RaftLoopEvent.DamageFound _ -> {
+                if (!raftLog.corruptRanges().isEmpty()) {
+                    // Log only a summary, because RaftLog has already logged each corrupt range.
+                    log.error(
+                            "entries are corrupt on this disk: they are not served, and this replica cannot be the"
+                                    + " leader until it has fetched them from other replicas; no action is needed replica={} places={}",
+                            self,
+                            raftLog.corruptRanges().size());
+                }
+                notifyCoreOfLogState();
+                bulkTransferWorker.scheduleLogRepairCheck();
             }
-        } else if (input instanceof RaftLoopEvent.Unrepairable found) {
-            requestSnapshotCovering(found.entries());
-        } else if (input instanceof RaftLoopEvent.SnapshotComplete complete) {
-            maybeInstallSnapshot(complete.manifest());
-        } else if (input instanceof RaftLoopEvent.StateRestored restored) {
-            // The state machine has restored the snapshot, so queue a task on the log writer that adjusts the log to
-            // match. No earlier append can run after that task, because the queue is FIFO and RaftCore has accepted no
-            // entries since the snapshot installation began.
-            SnapshotManifest manifest = restored.manifest();
-            writer.submitStoreChange(
-                    () -> {
-                        if (restored.keepsLog()) {
-                            store.recordSnapshotKeepingLog(manifest);
-                        } else {
-                            store.resetLog(manifest);
-                        }
-                        store.discardSnapshot();
-                    },
-                    () -> enqueue(new RaftLoopEvent.SnapshotTakenOver(manifest, restored.keepsLog())));
-        } else if (input instanceof RaftLoopEvent.SnapshotTakenOver taken) {
-            onSnapshotInstalled(taken.manifest(), taken.keepsLog());
-        } else if (input instanceof RaftLoopEvent.Change change) {
-            pendingAdminRequests.track(core.changeMembership(change.change(), now), change.response(), now);
-        } else if (input instanceof RaftLoopEvent.Judge asked) {
-            pendingAdminRequests.track(core.validateMembershipChange(asked.change(), now), asked.response(), now);
-        } else if (input instanceof RaftLoopEvent.Transfer asked) {
-            pendingAdminRequests.track(core.transferLeadership(asked.to(), now), asked.response(), now);
-        } else if (input instanceof RaftLoopEvent.SkipToTerm asked) {
-            core.skipToTerm(asked.term(), now);
-        } else if (input instanceof RaftLoopEvent.Close) {
-            core.resign();
-            stopping = true;
-        } else {
-            throw new AssertionError(input);
+            case RaftLoopEvent.LogRepaired _ -> {
+                core.onEntriesPrepended(raftLog.firstIndex(), raftLog.terms());
+                notifyCoreOfLogState();
+                if (raftLog.corruptRanges().isEmpty()) {
+                    log.info("the log is complete replica={} firstIndex={}", self, raftLog.firstIndex());
+                }
+            }
+            case RaftLoopEvent.Unrepairable found -> requestSnapshotCovering(found.entries());
+            case RaftLoopEvent.SnapshotComplete complete -> maybeInstallSnapshot(complete.manifest());
+            case RaftLoopEvent.StateRestored restored -> {
+                // The state machine has restored the snapshot, so queue a task on the log writer that adjusts the log
+                // to match. No earlier append can run after that task, because the queue is FIFO and RaftCore has
+                // accepted no entries since the snapshot installation began.
+                SnapshotManifest manifest = restored.manifest();
+                writer.submitStoreChange(
+                        () -> {
+                            if (restored.keepsLog()) {
+                                store.recordSnapshotKeepingLog(manifest);
+                            } else {
+                                store.resetLog(manifest);
+                            }
+                            store.discardSnapshot();
+                        },
+                        () -> enqueue(new RaftLoopEvent.SnapshotTakenOver(manifest, restored.keepsLog())));
+            }
+            case RaftLoopEvent.SnapshotTakenOver taken -> onSnapshotInstalled(taken.manifest(), taken.keepsLog());
+            case RaftLoopEvent.Change change ->
+                pendingAdminRequests.track(core.changeMembership(change.change(), now), change.response(), now);
+            case RaftLoopEvent.Judge asked ->
+                pendingAdminRequests.track(core.validateMembershipChange(asked.change(), now), asked.response(), now);
+            case RaftLoopEvent.Transfer asked ->
+                pendingAdminRequests.track(core.transferLeadership(asked.to(), now), asked.response(), now);
+            case RaftLoopEvent.SkipToTerm asked -> core.skipToTerm(asked.term(), now);
+            case RaftLoopEvent.Close _ -> {
+                core.resign();
+                stopping = true;
+            }
         }
     }
 

@@ -107,6 +107,7 @@ final class MembershipFile implements Closeable {
     }
 
     /** Durably saves the two newest of the given memberships. Does nothing if they are already saved. */
+    @SuppressWarnings("ReferenceEquality")
     void save(List<IndexedMembership> memberships) throws IOException {
         if (memberships == lastSavedMemberships) {
             return;

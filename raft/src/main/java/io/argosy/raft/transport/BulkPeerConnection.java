@@ -56,6 +56,7 @@ final class BulkPeerConnection implements AutoCloseable {
         return currentChannel.get();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private synchronized void discardChannel(AuthenticatedChannel failed) {
         failed.channel.shutdownNow();
         if (currentChannel.isPresent() && currentChannel.get().channel == failed.channel) {

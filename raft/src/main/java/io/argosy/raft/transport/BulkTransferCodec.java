@@ -29,26 +29,24 @@ final class BulkTransferCodec {
 
     static BulkRequest encode(StreamOpen open, BulkTransferMessages.Request request) {
         BulkRequest.Builder out = BulkRequest.newBuilder().setOpen(open);
-        if (request instanceof BulkTransferMessages.OpenSnapshot) {
-            out.setOpenSnapshot(OpenSnapshot.getDefaultInstance());
-        } else if (request instanceof BulkTransferMessages.ReadSnapshot r) {
-            out.setReadSnapshot(ReadSnapshot.newBuilder()
-                    .setSnapshotId(r.snapshotId())
-                    .setFile(r.fileIndex())
-                    .setOffset(r.offset())
-                    .setBytes(r.bytes()));
-        } else if (request instanceof BulkTransferMessages.ReadLog r) {
-            out.setReadLog(ReadLog.newBuilder()
-                    .setFromIndex(r.fromIndex())
-                    .setToIndex(r.toIndex())
-                    .setBytesMax(r.bytesMax()));
-        } else if (request instanceof BulkTransferMessages.ReadFile r) {
-            out.setReadFile(ReadFile.newBuilder()
-                    .setName(r.name())
-                    .setOffset(r.offset())
-                    .setBytes(r.bytes()));
-        } else {
-            throw new AssertionError(request);
+        switch (request) {
+            case BulkTransferMessages.OpenSnapshot _ -> out.setOpenSnapshot(OpenSnapshot.getDefaultInstance());
+            case BulkTransferMessages.ReadSnapshot r ->
+                out.setReadSnapshot(ReadSnapshot.newBuilder()
+                        .setSnapshotId(r.snapshotId())
+                        .setFile(r.fileIndex())
+                        .setOffset(r.offset())
+                        .setBytes(r.bytes()));
+            case BulkTransferMessages.ReadLog r ->
+                out.setReadLog(ReadLog.newBuilder()
+                        .setFromIndex(r.fromIndex())
+                        .setToIndex(r.toIndex())
+                        .setBytesMax(r.bytesMax()));
+            case BulkTransferMessages.ReadFile r ->
+                out.setReadFile(ReadFile.newBuilder()
+                        .setName(r.name())
+                        .setOffset(r.offset())
+                        .setBytes(r.bytes()));
         }
         return out.build();
     }
@@ -87,33 +85,32 @@ final class BulkTransferCodec {
 
     static BulkResponse encode(BulkTransferMessages.Response response) {
         BulkResponse.Builder out = BulkResponse.newBuilder();
-        if (response instanceof BulkTransferMessages.OpenedSnapshot a) {
-            out.setSnapshot(SnapshotOpened.newBuilder()
-                    .setSnapshotId(a.id())
-                    .setManifest(ByteString.copyFrom(a.manifest().duplicate())));
-        } else if (response instanceof SnapshotChunk a) {
-            out.setPart(SnapshotPart.newBuilder()
-                    .setBytes(ByteString.copyFrom(a.bytes().duplicate()))
-                    .setCrc(a.crc()));
-        } else if (response instanceof LogChunk a) {
-            out.setLog(LogPart.newBuilder()
-                    .setPrevTerm(a.prevTerm())
-                    .setFirstIndex(a.firstIndex())
-                    .setCommittedIndex(a.committedIndex())
-                    .setEntries(RaftFrameCodec.encodeEntries(a.entries())));
-        } else if (response instanceof BulkTransferMessages.Rejected a) {
-            out.setRefused(BulkRefusal.newBuilder()
-                    .setReason(
-                            switch (a.reason()) {
-                                case GONE -> BulkRefusal.Reason.GONE;
-                                case TRIMMED -> BulkRefusal.Reason.TRIMMED;
-                                case NEVER_HAD -> BulkRefusal.Reason.NEVER_HAD;
-                                case DAMAGED -> BulkRefusal.Reason.DAMAGED;
-                                case LATER -> BulkRefusal.Reason.LATER;
-                            })
-                    .setText(a.text()));
-        } else {
-            throw new AssertionError(response);
+        switch (response) {
+            case BulkTransferMessages.OpenedSnapshot a ->
+                out.setSnapshot(SnapshotOpened.newBuilder()
+                        .setSnapshotId(a.id())
+                        .setManifest(ByteString.copyFrom(a.manifest().duplicate())));
+            case SnapshotChunk a ->
+                out.setPart(SnapshotPart.newBuilder()
+                        .setBytes(ByteString.copyFrom(a.bytes().duplicate()))
+                        .setCrc(a.crc()));
+            case LogChunk a ->
+                out.setLog(LogPart.newBuilder()
+                        .setPrevTerm(a.prevTerm())
+                        .setFirstIndex(a.firstIndex())
+                        .setCommittedIndex(a.committedIndex())
+                        .setEntries(RaftFrameCodec.encodeEntries(a.entries())));
+            case BulkTransferMessages.Rejected a ->
+                out.setRefused(BulkRefusal.newBuilder()
+                        .setReason(
+                                switch (a.reason()) {
+                                    case GONE -> BulkRefusal.Reason.GONE;
+                                    case TRIMMED -> BulkRefusal.Reason.TRIMMED;
+                                    case NEVER_HAD -> BulkRefusal.Reason.NEVER_HAD;
+                                    case DAMAGED -> BulkRefusal.Reason.DAMAGED;
+                                    case LATER -> BulkRefusal.Reason.LATER;
+                                })
+                        .setText(a.text()));
         }
         return out.build();
     }

@@ -206,7 +206,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                             channel,
                             CLOCK_CHECK_MILLIS,
                             (stub, response) -> stub.tellTime(TellTimeRequest.getDefaultInstance(), response));
-                    var unused = told.whenComplete((time, failure) -> {
+                    var _ = told.whenComplete((time, failure) -> {
                         if (failure == null) {
                             clock.recordSample(peer, time.getMillis(), askedNanos, nanoClock.getAsLong());
                         } else if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
@@ -298,7 +298,7 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     private void schedule(Runnable task, long delayMillis) {
         try {
-            var unused = timer.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             log.debug("not connecting, closing");
         }
@@ -704,7 +704,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 fail(response, Status.INVALID_ARGUMENT, e.getMessage());
                 return;
             }
-            var unused = peerListener
+            var _ = peerListener
                     .onBulkRequest(new ReplicaId(request.getOpen().getFromId()), decoded)
                     .whenComplete((given, failure) -> {
                         if (failure == null) {
@@ -752,7 +752,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 fail(response, Status.INVALID_ARGUMENT, e.getMessage());
                 return;
             }
-            var unused = peerListener
+            var _ = peerListener
                     .onJoinGroupRequest(request.getGroupName(), adopted, request.getRecoveryEpoch())
                     .whenComplete((done, failure) -> {
                         if (failure == null) {
@@ -830,7 +830,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 // The sender is not the process last seen at the peer's address, so it is either the restarted peer or
                 // a duplicate. Ask the process at that address for its ID. This can be asynchronous, because the sender
                 // sends nothing until its stream is accepted.
-                var unused = requestStoreDescription(sender).whenComplete((there, failure) -> {
+                var _ = requestStoreDescription(sender).whenComplete((there, failure) -> {
                     if (failure == null && there.getIncarnation() != 0 && there.getIncarnation() != incarnation) {
                         rejectDuplicateProcess(sender, open);
                     } else {

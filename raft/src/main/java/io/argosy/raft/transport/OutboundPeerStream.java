@@ -171,7 +171,7 @@ final class OutboundPeerStream {
         CompletableFuture<Void> authenticated = plaintext
                 ? context.prover().authenticatePlaintext(attempt.channel, plaintextServerName.orElseThrow())
                 : context.prover().authenticate(attempt.channel);
-        var unused = authenticated.whenComplete((proved, failure) -> {
+        var _ = authenticated.whenComplete((proved, failure) -> {
             if (failure == null && step == DialStep.TLS_PROBE) {
                 replace(attempt, DialStep.PLAINTEXT_AGAIN);
             } else if (failure == null) {
@@ -273,7 +273,7 @@ final class OutboundPeerStream {
         }
         try {
             knockAt.ifPresent(peerAddress -> context.timer().execute(() -> probePeerPort(peerAddress)));
-            var unused = context.timer().schedule(this::dial, delayMillis, TimeUnit.MILLISECONDS);
+            var _ = context.timer().schedule(this::dial, delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             log.debug("not redialing, the transport is closed peer={} kind={}", peer, kind);
         }

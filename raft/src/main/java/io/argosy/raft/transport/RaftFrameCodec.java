@@ -36,65 +36,64 @@ final class RaftFrameCodec {
 
     static RaftFrame encode(RaftMessage message) {
         RaftFrame.Builder frame = RaftFrame.newBuilder();
-        if (message instanceof RaftMessage.VoteRequest m) {
-            frame.setVoteRequest(VoteRequest.newBuilder()
-                    .setTerm(m.term())
-                    .setLastIndex(m.lastIndex())
-                    .setLastTerm(m.lastTerm())
-                    .setPreVote(m.preVote())
-                    .setTransfer(m.leadershipTransfer())
-                    .setLeaderLost(m.leaderLost())
-                    .setHollow(m.backfilling())
-                    .setGivesUp(m.discardsLostEntries()));
-        } else if (message instanceof RaftMessage.VoteResponse m) {
-            frame.setVoteResponse(VoteResponse.newBuilder()
-                    .setTerm(m.term())
-                    .setGranted(m.granted())
-                    .setPreVote(m.preVote())
-                    .setRefusal(encode(m.rejection())));
-        } else if (message instanceof RaftMessage.AppendRequest m) {
-            frame.setAppendRequest(encodeWithoutEntries(m).toBuilder().setEntries(encodeEntries(m.entries())));
-        } else if (message instanceof RaftMessage.AppendResponse m) {
-            frame.setAppendResponse(AppendResponse.newBuilder()
-                    .setTerm(m.term())
-                    .setSession(m.session())
-                    .setRejected(m.rejected())
-                    .setIndex(m.index())
-                    .setHintTerm(m.hintTerm())
-                    .setHintIndex(m.hintIndex())
-                    .setAppliedIndex(m.appliedIndex())
-                    .setDiskSlow(m.diskSlow()));
-        } else if (message instanceof RaftMessage.Heartbeat m) {
-            frame.setHeartbeat(Heartbeat.newBuilder()
-                    .setTerm(m.term())
-                    .setCommitIndex(m.commitIndex())
-                    .setReadRound(m.readRound())
-                    .setSession(m.session())
-                    .setWindowEnd(m.appliedHashEndIndex())
-                    .setWindowHash(m.appliedEntriesHash())
-                    .setIdleDelayNanos(m.idleDelayNanos())
-                    .setResponseOptional(m.responseOptional()));
-        } else if (message instanceof RaftMessage.HeartbeatResponse m) {
-            frame.setHeartbeatResponse(HeartbeatResponse.newBuilder()
-                    .setTerm(m.term())
-                    .setReadRound(m.readRound())
-                    .setSession(m.session())
-                    .setDurableIndex(m.durableIndex())
-                    .setAppliedIndex(m.appliedIndex())
-                    .setDiskSlow(m.diskSlow())
-                    .setCompleteFrom(m.logCompleteFromIndex())
-                    .setIdleIntervalNanosMax(m.idleIntervalNanosMax()));
-        } else if (message instanceof RaftMessage.TimeoutNow m) {
-            frame.setTimeoutNow(TimeoutNow.newBuilder().setTerm(m.term()));
-        } else if (message instanceof RaftMessage.SnapshotOffer m) {
-            frame.setSnapshotOffer(SnapshotOffer.newBuilder()
-                    .setTerm(m.term())
-                    .setPrevIndex(m.prevIndex())
-                    .setPrevTerm(m.prevTerm()));
-        } else if (message instanceof RaftMessage.LeaderResigned m) {
-            frame.setLeaderResigned(LeaderResigned.newBuilder().setTerm(m.term()));
-        } else {
-            throw new AssertionError(message);
+        switch (message) {
+            case RaftMessage.VoteRequest m ->
+                frame.setVoteRequest(VoteRequest.newBuilder()
+                        .setTerm(m.term())
+                        .setLastIndex(m.lastIndex())
+                        .setLastTerm(m.lastTerm())
+                        .setPreVote(m.preVote())
+                        .setTransfer(m.leadershipTransfer())
+                        .setLeaderLost(m.leaderLost())
+                        .setHollow(m.backfilling())
+                        .setGivesUp(m.discardsLostEntries()));
+            case RaftMessage.VoteResponse m ->
+                frame.setVoteResponse(VoteResponse.newBuilder()
+                        .setTerm(m.term())
+                        .setGranted(m.granted())
+                        .setPreVote(m.preVote())
+                        .setRefusal(encode(m.rejection())));
+            case RaftMessage.AppendRequest m ->
+                frame.setAppendRequest(encodeWithoutEntries(m).toBuilder().setEntries(encodeEntries(m.entries())));
+            case RaftMessage.AppendResponse m ->
+                frame.setAppendResponse(AppendResponse.newBuilder()
+                        .setTerm(m.term())
+                        .setSession(m.session())
+                        .setRejected(m.rejected())
+                        .setIndex(m.index())
+                        .setHintTerm(m.hintTerm())
+                        .setHintIndex(m.hintIndex())
+                        .setAppliedIndex(m.appliedIndex())
+                        .setDiskSlow(m.diskSlow()));
+            case RaftMessage.Heartbeat m ->
+                frame.setHeartbeat(Heartbeat.newBuilder()
+                        .setTerm(m.term())
+                        .setCommitIndex(m.commitIndex())
+                        .setReadRound(m.readRound())
+                        .setSession(m.session())
+                        .setWindowEnd(m.appliedHashEndIndex())
+                        .setWindowHash(m.appliedEntriesHash())
+                        .setIdleDelayNanos(m.idleDelayNanos())
+                        .setResponseOptional(m.responseOptional()));
+            case RaftMessage.HeartbeatResponse m ->
+                frame.setHeartbeatResponse(HeartbeatResponse.newBuilder()
+                        .setTerm(m.term())
+                        .setReadRound(m.readRound())
+                        .setSession(m.session())
+                        .setDurableIndex(m.durableIndex())
+                        .setAppliedIndex(m.appliedIndex())
+                        .setDiskSlow(m.diskSlow())
+                        .setCompleteFrom(m.logCompleteFromIndex())
+                        .setIdleIntervalNanosMax(m.idleIntervalNanosMax()));
+            case RaftMessage.TimeoutNow m ->
+                frame.setTimeoutNow(TimeoutNow.newBuilder().setTerm(m.term()));
+            case RaftMessage.SnapshotOffer m ->
+                frame.setSnapshotOffer(SnapshotOffer.newBuilder()
+                        .setTerm(m.term())
+                        .setPrevIndex(m.prevIndex())
+                        .setPrevTerm(m.prevTerm()));
+            case RaftMessage.LeaderResigned m ->
+                frame.setLeaderResigned(LeaderResigned.newBuilder().setTerm(m.term()));
         }
         return frame.build();
     }

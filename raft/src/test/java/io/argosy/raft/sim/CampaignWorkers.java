@@ -16,7 +16,7 @@ public final class CampaignWorkers {
             thread.start();
         });
         for (int i = 0; i < jobs; i++) {
-            var unused = workers.submit(worker, true);
+            var _ = workers.submit(worker, true);
         }
         try {
             for (int i = 0; i < jobs; i++) {

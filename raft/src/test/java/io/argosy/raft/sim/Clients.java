@@ -173,7 +173,7 @@ final class Clients {
     private void read(SimulatedNode node) {
         long floor = simulation.checks().committedIndex();
         int life = node.incarnation();
-        CompletableFuture<Long> unused = node.replica().readIndex().whenComplete((index, failure) -> {
+        CompletableFuture<Long> _ = node.replica().readIndex().whenComplete((index, failure) -> {
             // In an event of its own: what a future's callback throws is lost.
             long applied = node.appliedIndex();
             events.schedule(0, () -> onReadResult(node, life, floor, index == null ? -1 : index, applied, failure));
@@ -205,7 +205,7 @@ final class Clients {
             return;
         }
         long from = first + random.nextLong(last - first + 1);
-        CompletableFuture<List<LogEntry>> unused = node.replica()
+        CompletableFuture<List<LogEntry>> _ = node.replica()
                 .log()
                 .read(from, READ_BYTES)
                 .whenComplete((entries, failure) -> events.schedule(0, () -> {

@@ -74,7 +74,7 @@ class LinkGraphsTest {
         if (leader.isPresent() && leader.get().nodeIndex() != wanted) {
             ReplicaId id = simulation.nodes().get(wanted).id();
             leader.get().runInCurrentProcess(() -> {
-                var unused = leader.get().replica().adminOperations().transferLeadership(Optional.of(id));
+                var _ = leader.get().replica().adminOperations().transferLeadership(Optional.of(id));
             });
         }
         return leader.isPresent() && leader.get().nodeIndex() == wanted;

@@ -469,7 +469,7 @@ final class Nemesis {
         simulation
                 .anyLeader()
                 .ifPresent(leader -> leader.runInCurrentProcess(() -> {
-                    CompletableFuture<RaftAdminResult> unused = request.apply(
+                    CompletableFuture<RaftAdminResult> _ = request.apply(
                                     leader.replica().adminOperations())
                             .whenComplete((result, failure) -> events.schedule(0, () -> {
                                 if (failure != null) {

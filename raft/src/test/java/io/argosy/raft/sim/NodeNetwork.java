@@ -386,7 +386,7 @@ final class NodeNetwork {
                 Transport asked = transports[to];
                 if (asked != null && !links[from][to].cut) {
                     asked.notifyListener(l -> {
-                        CompletableFuture<T> unused = request.apply(l)
+                        CompletableFuture<T> _ = request.apply(l)
                                 .whenComplete((value, failure) -> events.schedule(
                                         randomDelayNanos(), () -> onResponse(to, response, value, failure)));
                     });

@@ -92,6 +92,10 @@ class ScatteredReadTest {
 
     @Test
     void requestedEntriesAreReturnedCompleteAndInOrder() throws IOException {
+        assertScatteredReads();
+    }
+
+    private void assertScatteredReads() throws IOException {
         for (ByteBuffer buffer :
                 List.of(ByteBuffer.allocateDirect(1 << 20), ByteBuffer.allocate(150_000), ByteBuffer.allocate(2_000))) {
             for (int density = 1; density <= 64; density *= 4) {
@@ -125,7 +129,7 @@ class ScatteredReadTest {
         appendAndSync(store, record);
         store = TestStores.open(disk.copy(), DIRECTORY, CONFIG, random);
 
-        requestedEntriesAreReturnedCompleteAndInOrder();
+        assertScatteredReads();
     }
 
     @Test

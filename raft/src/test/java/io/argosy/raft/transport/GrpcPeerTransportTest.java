@@ -295,7 +295,7 @@ class GrpcPeerTransportTest {
                 ManagedChannel relay = prover.connect(address(REPLICA_TWO), 1 << 20);
                 relays.add(relay);
                 prover.authenticate(relay).join();
-                var unused = RelayGrpc.newFutureStub(relay).reportClients(ClientReport.getDefaultInstance());
+                var _ = RelayGrpc.newFutureStub(relay).reportClients(ClientReport.getDefaultInstance());
             }
             await().until(() -> occupied.size() == relays.size());
 

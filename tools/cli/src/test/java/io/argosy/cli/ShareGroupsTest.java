@@ -137,7 +137,7 @@ final class ShareGroupsTest extends GrowingCluster {
                 return describe(mode).map(group -> group.members().size()).orElse(0) == 8;
             });
             for (int i = 0; i < 2000; i++) {
-                var unused = producer.send(new ProducerRecord<>(mode, 0, null, "job " + i));
+                var _ = producer.send(new ProducerRecord<>(mode, 0, null, "job " + i));
             }
             producer.flush();
 
@@ -165,7 +165,7 @@ final class ShareGroupsTest extends GrowingCluster {
         var poison = new ProducerRecord<>("poison", 1, 1_234_567L, "key", "poison");
         poison.headers().add("trace", new byte[] {0, -1});
         for (int i = 0; i < 500; i++) {
-            var unused = producer.send(i == 4 ? poison : new ProducerRecord<>("poison", i % 3, null, "job " + i));
+            var _ = producer.send(i == 4 ? poison : new ProducerRecord<>("poison", i % 3, null, "job " + i));
         }
         producer.flush();
 
@@ -218,7 +218,7 @@ final class ShareGroupsTest extends GrowingCluster {
             for (String outcome : List.of("aborted", "committed", "aborted")) {
                 transactional.beginTransaction();
                 for (int i = 0; i < (outcome.equals("aborted") ? 2000 : 1); i++) {
-                    var unused = transactional.send(new ProducerRecord<>("mixed", 0, null, outcome));
+                    var _ = transactional.send(new ProducerRecord<>("mixed", 0, null, outcome));
                 }
                 transactional.flush();
                 if (outcome.equals("aborted")) {
@@ -342,7 +342,7 @@ final class ShareGroupsTest extends GrowingCluster {
         set("inspector", "share.auto.offset.reset", "earliest").get();
         List<Long> timestamps = List.of(5_000L, 0L, 1_700_000_000_123L);
         for (long timestamp : timestamps) {
-            var unused = producer.send(new ProducerRecord<>("stale", 0, timestamp, "key", "stale"));
+            var _ = producer.send(new ProducerRecord<>("stale", 0, timestamp, "key", "stale"));
         }
         producer.flush();
 

@@ -292,7 +292,7 @@ final class TwoGroupsTest extends GrowingCluster {
         runForJson("group seek clerks bills --to-earliest");
         try (ArgosyClient client = client("g1");
                 Producer producer = client.producer().build()) {
-            var unused = producer.sendInTransaction(Message.of("bills", new byte[1]));
+            var _ = producer.sendInTransaction(Message.of("bills", new byte[1]));
         }
         runForJson("topic delete bills --yes");
         assertThat(run("topic undelete bills").out()).contains("was restored").doesNotContain("transaction");
@@ -350,7 +350,7 @@ final class TwoGroupsTest extends GrowingCluster {
         try (ArgosyClient client = client("g1");
                 Producer producer = client.producer().build()) {
             await().pollInterval(Duration.ofMillis(LongRun.ENABLED ? 0 : 10)).until(() -> {
-                var unused = producer.send(Message.of("growing", new byte[100]));
+                var _ = producer.send(Message.of("growing", new byte[100]));
                 return spread.isDone();
             });
         }

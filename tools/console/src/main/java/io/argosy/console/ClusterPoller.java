@@ -129,7 +129,7 @@ final class ClusterPoller implements AutoCloseable {
             if (!scheduler.isShutdown()) {
                 long next =
                         Math.max(pollInterval.toNanos(), Math.min(POLL_DELAY_MAX.toNanos(), took * POLL_DELAY_FACTOR));
-                var unused = scheduler.schedule(this::pollAndReschedule, next, TimeUnit.NANOSECONDS);
+                var _ = scheduler.schedule(this::pollAndReschedule, next, TimeUnit.NANOSECONDS);
             }
         }
     }

@@ -54,7 +54,7 @@ final class CompanyLogin implements ConsoleLogin {
     /** Asks the cluster each time, because pages come from caches that a removed login rule does not affect. */
     @Override
     public Access access() {
-        var unused = bearerToken();
+        var _ = bearerToken();
         Choice current = choice;
         if (context.clusterDown.getAsBoolean()) {
             return current.access; // UserSnapshotFilter shows nothing.

@@ -206,7 +206,7 @@ public final class Archiver implements AutoCloseable {
         if (!tickScheduled
                 && (runningSession.isPresent() || desiredSession(observed).isPresent())) {
             tickScheduled = true;
-            var unused = loop.scheduleAfter(TICK_MILLIS, () -> {
+            var _ = loop.scheduleAfter(TICK_MILLIS, () -> {
                 tickScheduled = false;
                 runThenStartDueTasks(() -> {});
             });

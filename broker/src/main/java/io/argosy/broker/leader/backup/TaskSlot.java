@@ -65,7 +65,7 @@ final class TaskSlot {
     /** Treats the future as the running task, so that no other task starts until the future completes. */
     <T> void await(String what, CompletableFuture<T> future, Consumer<T> done) {
         running = true;
-        var unused = future.whenComplete((result, failure) -> context.post(() -> {
+        var _ = future.whenComplete((result, failure) -> context.post(() -> {
             running = false;
             if (failure == null) {
                 problem = Optional.empty();

@@ -88,7 +88,7 @@ final class DirectoryKeeper {
     }
 
     private void maintainAfter(CompletableFuture<ClusterView> survey) {
-        var unused = survey.thenCompose(view -> publish(claims.withOwnClaim(withoutReplaced(view), view)))
+        var _ = survey.thenCompose(view -> publish(claims.withOwnClaim(withoutReplaced(view), view)))
                 .exceptionally(failure -> {
                     log.error("cannot update the directory of broker groups", failure);
                     return false;

@@ -193,7 +193,7 @@ public final class ImmovableTopicHosts {
         Set<String> suspected = outdated(table.topicsOf(host), host, members.view());
         if (!suspected.isEmpty()) {
             stepsInFlight.incrementAndGet();
-            var unused = members.survey().thenAccept(view -> {
+            var _ = members.survey().thenAccept(view -> {
                 propose(host, false, outdated(suspected, host, view));
                 stepsInFlight.decrementAndGet();
             });

@@ -71,7 +71,7 @@ public final class LeaderBalancer {
         Optional<ReplicaId> due = poll(node.status(), responsive, nowNanos);
         cluster.setLeaderCandidates(candidates());
         if (due.isPresent()) {
-            var unused = node.operations()
+            var _ = node.operations()
                     .transferLeadership(due)
                     .whenComplete((result, failure) -> log.info(
                             "leadership transfer to balance the machines to={} result={}", due.get(), result, failure));

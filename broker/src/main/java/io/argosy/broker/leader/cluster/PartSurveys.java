@@ -59,7 +59,7 @@ final class PartSurveys {
             next = new CompletableFuture<>();
             waitingCount = 0;
         }
-        var unused = CompletableFuture.completedFuture(null)
+        var _ = CompletableFuture.completedFuture(null)
                 .thenCompose(started -> survey())
                 .whenCompleteAsync(
                         (survey, failure) -> {

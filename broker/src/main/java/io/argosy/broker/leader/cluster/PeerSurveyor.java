@@ -182,7 +182,7 @@ final class PeerSurveyor {
                     last.map(latest -> latest.confirmation().term()).orElse(0L),
                     last.map(latest -> latest.confirmation().topicsVersion()).orElse(0L),
                     /* acceptsChanges= */ true);
-            var unused = network.survey(address, survey)
+            var _ = network.survey(address, survey)
                     .whenComplete((response, failure) -> timers.schedule(0, () -> {
                         if (failure == null) {
                             accept(address, response);

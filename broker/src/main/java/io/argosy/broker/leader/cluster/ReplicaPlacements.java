@@ -73,7 +73,7 @@ public final class ReplicaPlacements {
                 .map(RaftMember::id)
                 .filter(id -> !id.equals(status.self()) && (refresh || !reported.containsKey(id)))
                 .forEach(id -> {
-                    var unused = fetcher.apply(id).thenAccept(report -> {
+                    var _ = fetcher.apply(id).thenAccept(report -> {
                         recordManualTerm(report.manualTerm);
                         reported.put(id, report.placement);
                     });

@@ -69,7 +69,7 @@ final class DeliveryLeadershipCheck {
         if (subscriptions.raftTerm() != term) {
             confirmed.completeExceptionally(new RaftNode.NotLeaderException("the term of the leases has ended"));
         } else if (!confirmed.isDone()) {
-            CompletableFuture<Boolean> unused = subscriptions
+            CompletableFuture<Boolean> _ = subscriptions
                     .leadershipConfirmation()
                     .handle((done, failure) ->
                             failure == null ? confirmed.complete(null) : confirmed.completeExceptionally(failure));

@@ -238,7 +238,7 @@ final class FollowerPullService implements FollowerPullApi {
             if (scan.isDone()) {
                 onScanned(scan.join());
             } else {
-                CompletableFuture<ScanResult> unused = scan.whenCompleteAsync(
+                CompletableFuture<ScanResult> _ = scan.whenCompleteAsync(
                         (result, failure) -> run(() -> onScanned(scan.join())),
                         shared.dependencies().workers());
             }

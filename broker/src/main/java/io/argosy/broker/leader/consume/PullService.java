@@ -238,7 +238,7 @@ final class PullService implements PullByOffsetApi {
             } else if (!memory.reserve()) {
                 shared.loop().execute(this::awaitMemory);
             } else {
-                CompletableFuture<Void> unused = scanQueue(bounds.stableOffset())
+                CompletableFuture<Void> _ = scanQueue(bounds.stableOffset())
                         .thenCompose(scan -> shared.afterBacklogDelay(scan, scan.matches().stream(), Long.MAX_VALUE))
                         .thenAcceptAsync(this::onScanned, shared.dependencies().workers())
                         .whenComplete((done, failure) -> {
@@ -281,7 +281,7 @@ final class PullService implements PullByOffsetApi {
             }
             CompletableFuture<Boolean> download = miss.download();
             EventLoop.Timer deadline = loop.scheduleAt(downloadUntilNanos, () -> download.complete(false));
-            var unused = download.thenRunAsync(
+            var _ = download.thenRunAsync(
                     () -> {
                         deadline.cancel();
                         shared.dependencies()

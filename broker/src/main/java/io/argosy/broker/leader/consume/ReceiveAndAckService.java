@@ -300,7 +300,7 @@ record ReceiveAndAckService(
 
     /** Required before treating a receipt handle as invalid, because a newer leader may have issued it. */
     private void afterLeadershipConfirmed(Runnable callback, PendingRequest completion) {
-        CompletableFuture<Void> unused = shared.term().leadershipConfirmation().whenComplete((done, failure) -> {
+        CompletableFuture<Void> _ = shared.term().leadershipConfirmation().whenComplete((done, failure) -> {
             if (failure == null) {
                 callback.run();
             } else {

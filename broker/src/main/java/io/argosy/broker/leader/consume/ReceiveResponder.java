@@ -125,7 +125,7 @@ final class ReceiveResponder {
                 .thenCompose(LeasedMessageLoader::load)
                 .thenCompose(loaded -> shared.afterBacklogDelay(loaded, loaded.allMessages(), delayNanosMax));
         Executor responder = loading.isDone() && confirmed.isDone() ? Runnable::run : workers();
-        CompletableFuture<Void> unused = loading.thenAcceptBothAsync(
+        CompletableFuture<Void> _ = loading.thenAcceptBothAsync(
                         confirmed, (loaded, done) -> respond(delivery, loaded), responder)
                 .whenComplete((done, failure) -> {
                     if (failure != null) {

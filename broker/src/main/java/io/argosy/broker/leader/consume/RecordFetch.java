@@ -293,7 +293,7 @@ final class RecordFetch {
         Set<Long> awaited = new HashSet<>();
         for (QueueState queue : queues) {
             if (queue.miss.isPresent()) {
-                var unused = queue.miss.get().download().thenRun(wake);
+                var _ = queue.miss.get().download().thenRun(wake);
             } else if (!queue.paused && awaited.add((long) queue.topicId << 32 | queue.id())) {
                 waitCancellations.add(session.batches.awaitAppend(
                         queue.topicId, queue.id(), queue.readableEnd, request.isolation(), wake));

@@ -94,7 +94,7 @@ final class RecordOffsetLookup {
     /** The current query starts again, because its search has stopped in the middle of a step. */
     private void continueAfter(CompletableFuture<Boolean> download) {
         search = null;
-        var unused = download.thenAccept(succeeded -> {
+        var _ = download.thenAccept(succeeded -> {
             failedDownloads += succeeded ? 0 : 1;
             batches.execute(this::run);
         });

@@ -79,7 +79,7 @@ public final class RecordReadService implements RecordReader {
 
     /** Runs a quorum round, and tells the callback on any thread whether it has confirmed this leader. */
     void confirmLeadership(Consumer<Boolean> callback) {
-        var unused = quorumRound.get().whenComplete((index, failure) -> callback.accept(failure == null));
+        var _ = quorumRound.get().whenComplete((index, failure) -> callback.accept(failure == null));
     }
 
     /** Throws if the topic was deleted. Call this after reading offsets, because those of a purged topic are 0. */

@@ -232,7 +232,7 @@ final class ShareFetchOperation {
             }
         }
         if (!loads.isEmpty()) {
-            var unused = CompletableFuture.allOf(loads.toArray(CompletableFuture<?>[]::new))
+            var _ = CompletableFuture.allOf(loads.toArray(CompletableFuture<?>[]::new))
                     .thenRun(() -> continueWith(step));
         }
         return loads.isEmpty();
@@ -242,7 +242,7 @@ final class ShareFetchOperation {
     private CompletableFuture<?> load(TopicView topic) {
         var ended = new CompletableFuture<Void>();
         Runnable end = () -> ended.complete(null);
-        var unused = session.service.host().start(session.group, topic, 0).thenAccept(isStored -> {
+        var _ = session.service.host().start(session.group, topic, 0).thenAccept(isStored -> {
             if (isStored) {
                 term.whenLeading(() -> term.withSubscription(session.group, topic, active -> end.run(), end), end);
             } else {
@@ -271,7 +271,7 @@ final class ShareFetchOperation {
         for (ShareLeaser.Leased each : leased) {
             steps.add(session.service.leadershipCheck().confirm(each.batch(), lastProposalAtArrival));
         }
-        var unused = CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
+        var _ = CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
                 .whenCompleteAsync((done, failure) -> onLoaded(loader, failure == null), shared.loop()::execute);
     }
 
@@ -294,7 +294,7 @@ final class ShareFetchOperation {
     }
 
     private void respond(Map<QueueName, List<Acquired>> acquired) {
-        var unused = committed.whenComplete((done, failure) -> {
+        var _ = committed.whenComplete((done, failure) -> {
             if (failure == null) {
                 Duration lock = shared.deliverySettings().lockDuration(session.group);
                 completion.complete(new Result(acknowledgementErrors, fetchErrors, acquired, lock));

@@ -27,7 +27,7 @@ record ShareSessionService(
         collaborators.state().features().disabledReason(Feature.SHARE_GROUPS).ifPresent(reason -> {
             throw new BrokerError(ErrorCode.UNSUPPORTED, reason);
         });
-        var unused = shared.dependencies().topicAccess().authorizeGroup(caller, group);
+        var _ = shared.dependencies().topicAccess().authorizeGroup(caller, group);
         shared.enableAppendNotifications();
         String listedId = KafkaMembership.idPrefixOf(clientName) + memberId;
         return new LeaderShareSession(this, group, ClientKey.of(caller.identity(), listedId));

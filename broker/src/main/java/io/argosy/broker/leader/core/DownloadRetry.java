@@ -56,7 +56,7 @@ public final class DownloadRetry<T> {
 
     private void attempt() {
         try {
-            var unused = read.get().whenComplete((value, failure) -> {
+            var _ = read.get().whenComplete((value, failure) -> {
                 if (failure == null) {
                     result.complete(value);
                 } else {
@@ -74,7 +74,7 @@ public final class DownloadRetry<T> {
             result.completeExceptionally(failure);
             return;
         }
-        var unused = miss.download()
+        var _ = miss.download()
                 .thenAcceptAsync(
                         succeeded -> {
                             downloadCount++;

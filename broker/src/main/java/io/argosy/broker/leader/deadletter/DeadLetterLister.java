@@ -53,7 +53,7 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 .copyProgress(new GroupQueueKey(ResourceNames.REDRIVE_PREFIX + group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
         long start = Math.max(from, gone.baseOffset());
-        CompletableFuture<?> unused = leases.scanner()
+        CompletableFuture<?> _ = leases.scanner()
                 .scanWithDownloads(topicId, queueId, filter, start, ends.get(queueId), PAGE_SIZE, BYTES_MAX)
                 .whenComplete((sight, failure) -> {
                     if (sight == null) {

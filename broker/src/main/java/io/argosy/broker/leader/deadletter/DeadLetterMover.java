@@ -268,7 +268,7 @@ public final class DeadLetterMover {
 
     /** Reads the message, and continues the move on a worker thread. For a redrive, {@code deadLetters} is empty. */
     private void load(MoveRequest move, Optional<TopicView> deadLetters) {
-        CompletableFuture<?> unused = leases.queueMessages()
+        CompletableFuture<?> _ = leases.queueMessages()
                 .readWithDownloads(move.queue.topicId(), move.queue.queueId(), move.offset, 1, 1, leases.workers())
                 .whenCompleteAsync(
                         (messages, failure) -> onLoaded(move, deadLetters, messages, failure), leases.workers());

@@ -127,7 +127,7 @@ public final class ExpiredMessageMover {
             CompletableFuture<Outcome<?>> leased = new CompletableFuture<>();
             context.replicator().onCommit(leased::complete);
             int span = (int) (leases.get(leases.size() - 1).end() - firstOffset);
-            CompletableFuture<Void> unused = leased.thenAccept(ExpiredMessageMover::requireDone)
+            CompletableFuture<Void> _ = leased.thenAccept(ExpiredMessageMover::requireDone)
                     .thenCompose(done -> context.topics().topic(dlqName).isPresent()
                             ? CompletableFuture.<Void>completedFuture(null)
                             : propose(deadLetters.creationCommand(dlqName)))

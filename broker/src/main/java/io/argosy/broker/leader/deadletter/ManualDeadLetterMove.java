@@ -106,7 +106,7 @@ public final class ManualDeadLetterMove {
     }
 
     private void readMessage() {
-        CompletableFuture<?> unused = leases.queueMessages()
+        CompletableFuture<?> _ = leases.queueMessages()
                 .readWithDownloads(queue.topicId(), queue.queueId(), offset, 1, 1, leases.workers())
                 .whenCompleteAsync(this::onMessageRead, leases.workers());
     }

@@ -44,8 +44,8 @@ public final class RedriveJob {
     private static final long LEASE_MILLIS = 60_000;
 
     private static final Comparator<DeadLetterRef> BY_ORIGIN = Comparator.comparing(DeadLetterRef::originTopic)
-            .thenComparing(DeadLetterRef::originQueue)
-            .thenComparing(DeadLetterRef::originOffset);
+            .thenComparingInt(DeadLetterRef::originQueue)
+            .thenComparingLong(DeadLetterRef::originOffset);
 
     private record OriginQueue(String topic, int queueId) {}
 
@@ -157,7 +157,7 @@ public final class RedriveJob {
         Map<OriginQueue, Deque<DeadLetterRef>> lanes = new LinkedHashMap<>();
         for (DeadLetterRef deadLetter : letters) {
             // One entry now commits all leases, so that each move waits only for its own entry.
-            var unused = lease(active, topic, deadLetter);
+            var _ = lease(active, topic, deadLetter);
             var origin = new OriginQueue(deadLetter.originTopic(), deadLetter.originQueue());
             lanes.computeIfAbsent(origin, first -> new ArrayDeque<>()).addLast(deadLetter);
         }

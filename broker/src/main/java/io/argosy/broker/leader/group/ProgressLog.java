@@ -42,7 +42,7 @@ public record ProgressLog(LeaseContext context, LeaderSubscriptions subscription
     /** Runs the action on a worker after a leadership confirmation that concurrent requests share. Thread-safe. */
     public void runAfterLeadershipConfirmed(PendingRequest completion, Runnable action) {
         runAsLeader(completion, () -> {
-            var unused = subscriptions
+            var _ = subscriptions
                     .leadershipConfirmation()
                     .thenComposeAsync(confirmed -> DownloadRetry.run(action, context.workers()), context.workers())
                     .whenComplete((done, failure) -> {

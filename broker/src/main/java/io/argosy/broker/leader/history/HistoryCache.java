@@ -157,7 +157,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     public void readAhead(HistoryFile file, int topicId) {
         if (!directory.hasIntact(file.name())
                 && limitBytes / READ_AHEAD_FILES_MIN >= file.name().sizeBytes()) {
-            var unused = request(file.name(), topicId, false);
+            var _ = request(file.name(), topicId, false);
         }
     }
 
@@ -187,7 +187,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
             thread.execute(() -> {
                 HistoryManifest manifest = state.history().manifest();
                 directory.names().stream().filter(manifest::hasDropped).forEach(this::delete);
-                var unused = makeRoom(0);
+                var _ = makeRoom(0);
             });
         }
     }
@@ -328,7 +328,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         request.startedAsReadAhead = !request.isAwaited;
         lastTurnByTopicId.put(request.topicId, ++turnCount);
         delete(request.name); // A corrupt copy may be there.
-        var unused = store.download(request.name)
+        var _ = store.download(request.name)
                 .whenComplete((done, failure) -> thread.execute(() -> {
                     running.remove(request);
                     if (failure == null) {

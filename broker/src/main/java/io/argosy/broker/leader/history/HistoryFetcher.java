@@ -165,7 +165,7 @@ public final class HistoryFetcher implements AutoCloseable {
             if (sources.hasNext()) {
                 request(sources.next(), null);
             } else if (backup.isPresent() && file.state() == State.LIVE) {
-                var unused = backup.get()
+                var _ = backup.get()
                         .download(file.name())
                         .whenComplete((done, failure) -> thread.execute(() -> {
                             problem = failure == null ? problem : problem + "; the backup: " + failure.getMessage();
@@ -179,7 +179,7 @@ public final class HistoryFetcher implements AutoCloseable {
         private void request(ReplicaId source, HistoryDirectory.@Nullable Draft draft) {
             int position = draft == null ? 0 : draft.sizeBytes();
             int length = Math.min(CHUNK_BYTES, file.name().sizeBytes() - position);
-            var unused = raft.readPeerFile(source, file.name().toString(), position, length)
+            var _ = raft.readPeerFile(source, file.name().toString(), position, length)
                     .whenComplete((bytes, failure) -> thread.execute(() -> {
                         problem = failure == null ? problem : "replica " + source + ": " + failure;
                         onResponse(source, draft, failure == null ? bytes : Optional.empty());
@@ -196,7 +196,7 @@ public final class HistoryFetcher implements AutoCloseable {
                     target.append(bytes.get());
                     if (target.sizeBytes() < file.name().sizeBytes()) {
                         long pauseMillis = file.state() == State.LIVE ? 1000L * CHUNK_BYTES / bytesPerSecond : 0;
-                        var unused = thread.scheduleAfter(pauseMillis, () -> request(source, target));
+                        var _ = thread.scheduleAfter(pauseMillis, () -> request(source, target));
                         return;
                     }
                     target.publish(file.name());

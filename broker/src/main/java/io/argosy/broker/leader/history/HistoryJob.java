@@ -176,7 +176,7 @@ public final class HistoryJob {
                 return CompletableFuture.completedFuture(null);
             }
             return steps.await(done -> {
-                var unused = CompletableFuture.allOf(uploads.toArray(CompletableFuture[]::new))
+                var _ = CompletableFuture.allOf(uploads.toArray(CompletableFuture[]::new))
                         .whenComplete((all, failure) -> {
                             if (failure == null) {
                                 done.complete(null);

@@ -57,7 +57,7 @@ public final class JobSteps {
                     if (millis == 0) {
                         done.complete(null);
                     } else {
-                        var unused = thread.scheduleAfter(millis, () -> done.complete(null));
+                        var _ = thread.scheduleAfter(millis, () -> done.complete(null));
                     }
                 },
                 step);
@@ -69,7 +69,7 @@ public final class JobSteps {
         return await(
                 done -> {
                     operation.accept(result);
-                    var unused = result.whenComplete((value, failure) -> done.complete(null));
+                    var _ = result.whenComplete((value, failure) -> done.complete(null));
                 },
                 () -> result);
     }
@@ -80,7 +80,7 @@ public final class JobSteps {
             return operation;
         }
         return await(done -> {
-            var unused = operation.thenAccept(done::complete);
+            var _ = operation.thenAccept(done::complete);
         });
     }
 

@@ -52,7 +52,7 @@ final class QuorumWait {
     }
 
     private void pollAfter(long millis) {
-        var unused = steps.runAfter(millis, () -> CompletableFuture.completedFuture(poll()))
+        var _ = steps.runAfter(millis, () -> CompletableFuture.completedFuture(poll()))
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         result.completeExceptionally(failure);
@@ -98,7 +98,7 @@ final class QuorumWait {
             return;
         }
         // A peer that cannot be reached counts like one that lacks the file, and the next poll asks it again.
-        var unused = steps.raft()
+        var _ = steps.raft()
                 .readPeerFile(peer, names.get(count).toString(), 0, 0)
                 .whenComplete((bytes, failure) -> {
                     if (failure == null && bytes.isPresent()) {

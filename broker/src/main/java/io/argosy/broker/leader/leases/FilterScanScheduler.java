@@ -165,7 +165,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             } catch (RuntimeException e) {
                 sight = CompletableFuture.failedFuture(e);
             }
-            CompletableFuture<ScanResult> unused = sight.whenComplete(
+            CompletableFuture<ScanResult> _ = sight.whenComplete(
                     (found, failure) -> loop.execute(() -> onScanned(queueId, matches, limit, found, failure)));
         });
     }
@@ -199,7 +199,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     private void afterDownload(FileNotCachedException miss, Runnable action) {
-        var unused = miss.download().thenRunAsync(() -> runIfOpen(opened -> action.run()), loop::execute);
+        var _ = miss.download().thenRunAsync(() -> runIfOpen(opened -> action.run()), loop::execute);
     }
 
     private void runIfOpen(Consumer<LeaderSubscriptions.ActiveSubscription> action) {

@@ -143,10 +143,10 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                         (int) Math.min(next.endOffset - next.firstOffset, nextReadSize()),
                         READ_BYTES);
                 if (!read.isDone()) {
-                    CompletableFuture<?> unused = read.whenCompleteAsync(this::resume, workers);
+                    CompletableFuture<?> _ = read.whenCompleteAsync(this::resume, workers);
                     return;
                 }
-                CompletableFuture<?> unused = read.whenComplete(this::readCandidate);
+                CompletableFuture<?> _ = read.whenComplete(this::readCandidate);
             }
         }
 

@@ -181,7 +181,7 @@ public final class LeaderSubscriptions {
                 return;
             }
             subscription.setAwaitsDownload(queueId, true);
-            var unused = miss.download()
+            var _ = miss.download()
                     .thenRunAsync(
                             () -> {
                                 if (!closed) {
@@ -687,7 +687,7 @@ public final class LeaderSubscriptions {
 
     /** Confirms the leadership with a ReadIndex request. The listener gets the failure, if any, on any thread. */
     private void readIndex(Consumer<Optional<Throwable>> listener) {
-        CompletableFuture<Long> unused = context.raft()
+        CompletableFuture<Long> _ = context.raft()
                 .readIndex()
                 .whenComplete((index, failure) -> listener.accept(Optional.ofNullable(failure)));
     }

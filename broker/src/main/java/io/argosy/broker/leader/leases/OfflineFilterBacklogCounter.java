@@ -150,7 +150,7 @@ public final class OfflineFilterBacklogCounter {
                 .copyProgress(new GroupQueueKey(group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
         long end = leases.queueMessages().stableOffset(topicId, queueId);
-        CompletableFuture<?> unused = leases.scanner()
+        CompletableFuture<?> _ = leases.scanner()
                 .scanQueue(
                         topicId,
                         queueId,

@@ -440,7 +440,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
                 .disabledReason(Feature.KAFKA_PROTOCOL)
                 .map(reason -> new BrokerError(ErrorCode.UNSUPPORTED, reason));
         if (error.isEmpty()) {
-            var unused = dependencies.pinner.pin(TopicPinner.describe(caller), topic.get());
+            var _ = dependencies.pinner.pin(TopicPinner.describe(caller), topic.get());
         }
         return error;
     }

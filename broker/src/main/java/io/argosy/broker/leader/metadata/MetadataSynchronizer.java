@@ -100,7 +100,7 @@ final class MetadataSynchronizer {
         if (inRound.isEmpty()) {
             return;
         }
-        var unused = leaders.apply(leader.orElseThrow()).confirm().whenComplete((confirmation, failure) -> {
+        var _ = leaders.apply(leader.orElseThrow()).confirm().whenComplete((confirmation, failure) -> {
             if (failure == null) {
                 continueRound(round, Duration.ZERO, () -> endRoundOnceApplied(confirmation));
             } else {

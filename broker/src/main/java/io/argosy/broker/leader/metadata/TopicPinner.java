@@ -66,7 +66,7 @@ public final class TopicPinner {
     /** Like {@link #pin}, for a spread topic. {@code mapping} stores its partition map, or finishes an earlier attempt. */
     CompletableFuture<Void> map(PassedOnBy client, TopicView topic, Supplier<CompletableFuture<?>> mapping) {
         return attempt(client, topic, ended -> {
-            var unused = mapping.get().whenComplete((result, failure) -> {
+            var _ = mapping.get().whenComplete((result, failure) -> {
                 if (failure != null) {
                     log.info(
                             "a spread topic has no partition map yet topic={} cause={}",
@@ -94,7 +94,7 @@ public final class TopicPinner {
         change.accept(succeeded -> {
             if (succeeded) {
                 attemptsByTopicId.remove(topic.topicId());
-                var unused = eventNumber.thenAccept(this::recordSuccess);
+                var _ = eventNumber.thenAccept(this::recordSuccess);
             } else {
                 timers.schedule(RETRY_DELAY.toNanos(), () -> attemptsByTopicId.remove(topic.topicId()));
             }

@@ -482,14 +482,11 @@ public final class MessagePublisher implements Publisher {
         }
 
         private void failMessages(Outcome<?> outcome, List<IncomingMessage> affected) {
-            if (outcome instanceof Outcome.NotLeader) {
-                notLeader = true;
-            } else if (outcome instanceof Outcome.Unknown) {
-                outcomeUnknown = true;
-            } else if (outcome instanceof Outcome.Busy<?> busy) {
-                reject(affected, BrokerError.retryLater(busy.reason() + RETRY_HINT));
-            } else {
-                reject(affected, outcome.error().orElseThrow());
+            switch (outcome) {
+                case Outcome.NotLeader<?> _ -> notLeader = true;
+                case Outcome.Unknown<?> _ -> outcomeUnknown = true;
+                case Outcome.Busy<?> busy -> reject(affected, BrokerError.retryLater(busy.reason() + RETRY_HINT));
+                default -> reject(affected, outcome.error().orElseThrow());
             }
         }
 

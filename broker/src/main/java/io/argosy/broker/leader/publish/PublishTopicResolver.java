@@ -90,7 +90,7 @@ public final class PublishTopicResolver {
     /** Returns why the caller may not send to the topic. Unlike {@link #resolve}, this creates no topic. */
     Optional<BrokerError> rejection(Caller caller, String name) {
         try {
-            var unused = topicAccess.findAuthorizedTopic(caller, Use.WRITE, name);
+            var _ = topicAccess.findAuthorizedTopic(caller, Use.WRITE, name);
             return Optional.empty();
         } catch (BrokerError rejection) {
             return Optional.of(rejection);
@@ -183,7 +183,7 @@ public final class PublishTopicResolver {
     /** @param create receives the listener for its outcome */
     private void ifHostedNowhere(
             CreateTopic topic, Consumer<Outcome<TopicView>> listener, Consumer<Consumer<Outcome<TopicView>>> create) {
-        var unused = autoCreateGuard
+        var _ = autoCreateGuard
                 .createIfUnused(topic, () -> {
                     CompletableFuture<Outcome<TopicView>> created = new CompletableFuture<>();
                     create.accept(created::complete);
@@ -212,7 +212,7 @@ public final class PublishTopicResolver {
         }
         CreateTopic wanted = withDefaults(name, defaults.autoCreate().queueCount(), TopicType.NORMAL);
         ifHostedNowhere(wanted, listener, done -> {
-            var unused = maps.create(caller.identity().user(), wanted, groups, formerReaders(name))
+            var _ = maps.create(caller.identity().user(), wanted, groups, formerReaders(name))
                     .whenComplete((topic, failure) -> {
                         if (failure == null) {
                             recreatedTopicDetector.onCreated(topic);

@@ -74,7 +74,7 @@ public record TransactionalBatchGuard(
         }
         // These errors are fatal, and neither a deposed leader nor a former coordinator knows the latest producer.
         BranchRouter router = participant.router();
-        var unused = proposer.confirmLeadership()
+        var _ = proposer.confirmLeadership()
                 .thenCompose(index -> router.confirmCoordinator())
                 .whenCompleteAsync(
                         (isCoordinator, failure) -> {

@@ -223,45 +223,38 @@ final class HistoryRetention implements RetentionCheck.Handler {
     }
 
     private CompletableFuture<Void> run(RetentionAction action, RetentionPlanner planner, RetentionCheck check) {
-        if (action instanceof RetentionAction.SetLimit limit) {
-            return steps.propose(new SetStorageLimit(check.nowMillis(), limit.bytes()), Object.class)
-                    .thenRun(() -> log.info("set the storage limit bytes={}", limit.bytes()));
-        } else if (action instanceof RetentionAction.Expire expire) {
-            return delete(
-                    topics.policy().backlogs().stream()
-                            .flatMap(backlog -> new StartOffsetPlanner(queues)
-                                    .planExpiry(backlog, expire.byAge(), check.nowMillis()).stream())
-                            .toList(),
-                    DeleteBefore.Cause.RETENTION,
-                    check);
-        } else if (action instanceof RetentionAction.Cut cut) {
-            return cut(cut.keptBytes(), check);
-        } else if (action instanceof RetentionAction.DropFiles drop) {
-            return drop(drop.files().iterator());
-        } else if (action instanceof RetentionAction.RemoveFinished remove) {
-            return remover.runJob(remove, check).thenAccept(removed -> {
-                if (removed) {
-                    changed = true;
-                    measure(check);
-                }
-            });
-        } else if (action instanceof RetentionAction.Move move) {
-            return move(move.upToIndex(), planner.jobBytes());
-        } else if (action instanceof RetentionAction.ReleaseSaved) {
-            return releaseSavedMessages();
-        } else if (action instanceof RetentionAction.Trim trim) {
-            return trim(trim.upToIndex(), check);
-        } else if (action instanceof RetentionAction.Rewrite rewrite) {
-            return rewrite(rewrite.files(), check);
-        } else if (action instanceof RetentionAction.Convert convert) {
-            return convert(convert.files(), check);
-        }
-        return compactor
-                .runStep(
-                        ((RetentionAction.Compact) action).topicIds(),
-                        check.appliedIndex(),
-                        HistoryPlanner.jobBytes(check.usableBytes()))
-                .thenRun(() -> changed = true);
+        return switch (action) {
+            case RetentionAction.SetLimit limit ->
+                steps.propose(new SetStorageLimit(check.nowMillis(), limit.bytes()), Object.class)
+                        .thenRun(() -> log.info("set the storage limit bytes={}", limit.bytes()));
+            case RetentionAction.Expire expire ->
+                delete(
+                        topics.policy().backlogs().stream()
+                                .flatMap(backlog -> new StartOffsetPlanner(queues)
+                                        .planExpiry(backlog, expire.byAge(), check.nowMillis()).stream())
+                                .toList(),
+                        DeleteBefore.Cause.RETENTION,
+                        check);
+            case RetentionAction.Cut cut -> cut(cut.keptBytes(), check);
+            case RetentionAction.DropFiles drop -> drop(drop.files().iterator());
+            case RetentionAction.RemoveFinished remove ->
+                remover.runJob(remove, check).thenAccept(removed -> {
+                    if (removed) {
+                        changed = true;
+                        measure(check);
+                    }
+                });
+            case RetentionAction.Move move -> move(move.upToIndex(), planner.jobBytes());
+            case RetentionAction.ReleaseSaved _ -> releaseSavedMessages();
+            case RetentionAction.Trim trim -> trim(trim.upToIndex(), check);
+            case RetentionAction.Rewrite rewrite -> rewrite(rewrite.files(), check);
+            case RetentionAction.Convert convert -> convert(convert.files(), check);
+            case RetentionAction.Compact compact ->
+                compactor
+                        .runStep(compact.topicIds(), check.appliedIndex(), HistoryPlanner.jobBytes(check.usableBytes()))
+                        .thenRun(() -> changed = true);
+            case RetentionAction.Wait _ -> throw new IllegalArgumentException("waiting has no step to run");
+        };
     }
 
     private StorageSnapshot snapshot(RetentionCheck check) {
@@ -492,7 +485,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     /** The next round follows at once if the file has arrived. */
     private CompletableFuture<Void> awaitDownload(FileNotCachedException miss) {
         CompletableFuture<Boolean> download = miss.download();
-        var unused = dependencies.jobThread().scheduleAfter(DOWNLOAD_WAIT_MILLIS, () -> download.complete(false));
+        var _ = dependencies.jobThread().scheduleAfter(DOWNLOAD_WAIT_MILLIS, () -> download.complete(false));
         return steps.after(download.thenRun(() -> {})).thenRun(() -> changed |= download.join());
     }
 

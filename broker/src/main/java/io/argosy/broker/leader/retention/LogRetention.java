@@ -485,7 +485,7 @@ public final class LogRetention {
             nextAgeCheckMillis = now + config.ageCheckInterval().toMillis();
         }
         running = true;
-        var unused = (hasHistoryFiles ? historyRetention : legacyRetention)
+        var _ = (hasHistoryFiles ? historyRetention : legacyRetention)
                 .handle(check)
                 .whenComplete((continues, failure) -> {
                     runContinues = failure == null && continues;

@@ -93,7 +93,7 @@ final class ReplicaCapacities {
         for (ReplicaId peer : voters(status)) {
             if (!peer.equals(status.self())) {
                 // The report of a peer that cannot be reached expires.
-                var unused = raft.readPeerFile(peer, LocalHistory.CAPACITY_REPORT, 0, REPORT_BYTES)
+                var _ = raft.readPeerFile(peer, LocalHistory.CAPACITY_REPORT, 0, REPORT_BYTES)
                         .thenAccept(
                                 response -> response.ifPresent(in -> reports.put(peer, Report.decode(in, nowMillis))));
             }

@@ -248,10 +248,10 @@ public final class SpaceMonitor {
         lastRefreshNanos = nowNanos;
         if (leading && hasSizes()) {
             // Retention may be waiting for the settings of a peer, and a lower limit needs its warning meanwhile.
-            var unused = refreshWith(backlogs.recentBacklogs());
+            var _ = refreshWith(backlogs.recentBacklogs());
         } else {
             // Followers track the limits too, so that a new leader knows them at once.
-            var unused = limits();
+            var _ = limits();
             latestPolicy = Optional.empty();
         }
     }

@@ -189,6 +189,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             return replica != 0 || type != ClientKind.UNSPECIFIED;
         }
 
+        @SuppressWarnings("ReferenceEquality")
         boolean hasConnection(Object connection) {
             for (Object known : connections) {
                 if (known == connection) {
@@ -253,6 +254,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Records the end of a connection. After a client's last one, its disconnect timeout starts. */
+    @SuppressWarnings("ReferenceEquality")
     public void onConnectionEnded(String clientId, Object connection) {
         TrackedClient client = clients.get(clientId);
         if (client == null || !client.hasConnection(connection)) {

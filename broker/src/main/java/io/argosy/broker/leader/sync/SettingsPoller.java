@@ -129,7 +129,7 @@ public final class SettingsPoller {
         if (!inFlight.add(copy)) {
             return;
         }
-        var unused = copyFrom.apply(member.address().orElseThrow()).whenComplete((copied, failure) -> {
+        var _ = copyFrom.apply(member.address().orElseThrow()).whenComplete((copied, failure) -> {
             inFlight.remove(copy);
             if (failure == null) {
                 failing.remove(copy);

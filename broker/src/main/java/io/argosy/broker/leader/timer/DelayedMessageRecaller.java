@@ -42,7 +42,7 @@ public record DelayedMessageRecaller(
                 .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.MISSING_AFTER_RESTORE_TEXT));
         if (!hasTopic(known)) {
             // No permission was checked, so nothing may be written. A deposed leader could lack the topic.
-            var unused = proposer.confirmLeadership().whenComplete((index, failure) -> {
+            var _ = proposer.confirmLeadership().whenComplete((index, failure) -> {
                 if (failure != null || hasTopic(known)) {
                     completion.notLeader();
                 } else {

@@ -249,7 +249,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private void scheduleRetryOfUnreadableMessages() {
         if (firstUnreadableMessage.isPresent() && !unreadableMessageRetryScheduled) {
             unreadableMessageRetryScheduled = true;
-            var unused = timer.scheduleAfter(RESCAN_MILLIS, () -> runSafely(this::rewindScan));
+            var _ = timer.scheduleAfter(RESCAN_MILLIS, () -> runSafely(this::rewindScan));
         }
     }
 

@@ -61,7 +61,7 @@ public record RecallProposer(
                 return;
             }
             // A new leader may not have applied the message's entry yet.
-            var unused = proposer.confirmLeadership().whenComplete((index, failure) -> {
+            var _ = proposer.confirmLeadership().whenComplete((index, failure) -> {
                 if (failure == null) {
                     onWorker(listener, () -> propose(topicId, ticket, describe(ticket), listener));
                 } else {
@@ -151,7 +151,7 @@ public record RecallProposer(
             firstError = firstError.thenCombine(
                     recallIn(cluster, member, topic, recall), (first, next) -> first.or(() -> next));
         }
-        var unused = firstError.thenAccept(listener);
+        var _ = firstError.thenAccept(listener);
     }
 
     /** Every running member is asked, because the last reports omit a new topic. They only decide whether a failure matters. */

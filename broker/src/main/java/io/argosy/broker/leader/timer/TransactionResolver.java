@@ -262,7 +262,7 @@ public final class TransactionResolver {
          */
         private void respondAfterLeadershipConfirmed(Decision decision) {
             outstandingEntries.incrementAndGet();
-            var unused = proposer.confirmLeadership()
+            var _ = proposer.confirmLeadership()
                     .whenCompleteAsync((index, failure) -> onLeadershipChecked(decision, failure == null), workers);
         }
 

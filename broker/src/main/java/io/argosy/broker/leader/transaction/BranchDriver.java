@@ -144,7 +144,7 @@ public final class BranchDriver {
                             router.ownName(),
                             ending.beginIndex(),
                             Objects.requireNonNull(ending.participants().get(name)));
-                    var unused = router.call(name, step).thenAccept(outcome -> {
+                    var _ = router.call(name, step).thenAccept(outcome -> {
                         confirm(name, outcome.status());
                         calling.remove(name);
                         finishIfConfirmed();
@@ -198,7 +198,7 @@ public final class BranchDriver {
                 return;
             }
             if (finishing.compareAndSet(false, true)) {
-                var unused = router.propose(BranchCommand.finish(
+                var _ = router.propose(BranchCommand.finish(
                                 clock.millis(), ending, isSplit() || needsNewEpoch(), randomLongs.getAsLong() >>> 1))
                         .thenAccept(outcome -> finishing.set(outcome.status() == Status.DONE));
             }

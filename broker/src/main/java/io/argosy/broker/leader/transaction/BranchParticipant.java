@@ -157,7 +157,7 @@ public final class BranchParticipant {
         var answer = router.isRemoved(branch.brokerGroup())
                 ? completedFuture(BranchOutcome.of(Status.NOT_OPEN))
                 : router.call(branch.brokerGroup(), toCoordinator(step, branch.claim(), branch.beginIndex()));
-        var unused = answer.thenCompose(outcome -> outcome.status() == Status.NOT_OPEN
+        var _ = answer.thenCompose(outcome -> outcome.status() == Status.NOT_OPEN
                         && table.find(branch.claim().producerId()).equals(Optional.of(branch))
                 ? abort(branch)
                 : completedFuture(Status.DONE));
@@ -167,7 +167,7 @@ public final class BranchParticipant {
         if (reportedLossMillis != table.lossMillis() && router.isEnabled() && !router.isCoordinator()) {
             BranchCommand report = toCoordinator(Step.REPORT_LOSS, NO_CLAIM, 0);
             router.coordinator().ifPresent(coordinator -> {
-                var unused = router.call(coordinator, report).thenAccept(outcome -> {
+                var _ = router.call(coordinator, report).thenAccept(outcome -> {
                     if (outcome.status() == Status.DONE) {
                         reportedLossMillis = report.lossMillis();
                     }

@@ -54,7 +54,7 @@ final class CoordinatorRoleCheck {
     /** Call it on the leader. */
     void poll() {
         if (!directory.isEmpty() && router.isCoordinator() && !isCheckedWithin(INTERVAL)) {
-            var unused = check();
+            var _ = check();
         }
     }
 
@@ -72,7 +72,7 @@ final class CoordinatorRoleCheck {
     }
 
     private void survey(long startNanos, CompletableFuture<Void> done) {
-        var unused = router.survey().thenAccept(view -> {
+        var _ = router.survey().thenAccept(view -> {
             if (!view.isIsolated() || timers.nanoTime() - startNanos >= WAIT_MAX.toNanos()) {
                 checkedNanos = OptionalLong.of(startNanos);
                 done.complete(null);

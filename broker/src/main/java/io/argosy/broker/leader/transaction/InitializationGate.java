@@ -91,7 +91,7 @@ public final class InitializationGate {
 
     /** Call it on followers too, so that a failover does not restart the wait. */
     void poll() {
-        var unused = nanosInEpoch();
+        var _ = nanosInEpoch();
     }
 
     private synchronized long nanosInEpoch() {

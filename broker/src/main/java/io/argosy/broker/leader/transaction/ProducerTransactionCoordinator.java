@@ -132,7 +132,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
      * the producer's next batch would get a fatal error.
      */
     private void confirmOpen(Claim claim, Completion<TransactionOutcome> completion) {
-        var unused = proposer.confirmLeadership().whenComplete((index, failure) -> {
+        var _ = proposer.confirmLeadership().whenComplete((index, failure) -> {
             if (failure == null && table.isOpen(claim)) {
                 completion.complete(
                         new TransactionOutcome(TransactionOutcome.Status.DONE, claim.producerId(), claim.epoch()));
@@ -273,7 +273,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
             request.reject(error);
             return;
         }
-        var unused = driver.awaitEnd(claim.transactionalId())
+        var _ = driver.awaitEnd(claim.transactionalId())
                 .thenCompose(status -> {
                     if (status == TransactionOutcome.Status.PENDING) {
                         throw BrokerError.retryLater(
@@ -313,7 +313,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
             var ended = outcome.isDone()
                     ? driver.awaitEnd(command.transactionalId())
                     : CompletableFuture.completedFuture(TransactionOutcome.Status.DONE);
-            var unused = ended.thenAccept(status -> listener.accept(
+            var _ = ended.thenAccept(status -> listener.accept(
                     status == TransactionOutcome.Status.DONE
                             ? outcome
                             : new Outcome.Done<>(TransactionOutcome.rejected(TransactionOutcome.Status.PENDING))));

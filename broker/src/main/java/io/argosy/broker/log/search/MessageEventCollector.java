@@ -105,7 +105,7 @@ final class MessageEventCollector {
     /** Returns the events in log order. */
     List<Event> events() {
         return events.stream()
-                .sorted(Comparator.comparing(Event::logIndex))
+                .sorted(Comparator.comparingLong(Event::logIndex))
                 .map(event -> event.group().isEmpty() ? withCommitTime(event) : event)
                 .toList();
     }

@@ -66,8 +66,8 @@ public record MessageHistoryExplainer(
                     groupStatus(name, position, events, story.message().orElseThrow())));
         }
         statuses.sort(Comparator.comparing(GroupStatus::group)
-                .thenComparing(fate -> fate.position().topicId())
-                .thenComparing(fate -> fate.position().offset()));
+                .thenComparingInt(fate -> fate.position().topicId())
+                .thenComparingLong(fate -> fate.position().offset()));
         return new MessageHistory(
                 story.message(),
                 markLastDeliveryAttempts(events, statuses),

@@ -25,7 +25,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pendingMessageSearch, CopiedMes
             boolean stopped;
             Optional<SearchPosition> resumePosition = Optional.empty();
 
-            /** Visits the pending messages before the position, and returns whether the search continues. */
+            // Visits the pending messages before the position, and returns whether the search continues.
             boolean visitPendingBefore(SearchPosition position) {
                 resumePosition = pendingMessageSearch.visitMessages(matcher, searchedUpTo, position, over, this::visit);
                 searchedUpTo = position;

@@ -95,7 +95,7 @@ final class AdminCall<A> {
                     step.run();
                 }
             };
-            var unused = DownloadRetry.run(whileWanted, executor).exceptionally(failure -> {
+            var _ = DownloadRetry.run(whileWanted, executor).exceptionally(failure -> {
                 end(AdminResponses.temporaryFailure("cannot read old messages: "
                         + AdminResponses.cause(failure).getMessage()));
                 return null;
@@ -105,7 +105,7 @@ final class AdminCall<A> {
 
     /** Continues on an admin thread. Ends the call if the step or the continuation fails. */
     <T> void after(CompletableFuture<T> step, Consumer<T> next) {
-        var unused = step.thenAcceptAsync(result -> runWithDownloads(() -> next.accept(result)), executor)
+        var _ = step.thenAcceptAsync(result -> runWithDownloads(() -> next.accept(result)), executor)
                 .exceptionally(failure -> {
                     end(AdminResponses.status(
                             ADMIN_CODE_UNKNOWN_OUTCOME, "repeat the request: " + failure.getMessage()));
@@ -235,7 +235,7 @@ final class AdminCall<A> {
         long timeoutNanos = Optional.ofNullable(Context.current().getDeadline())
                 .map(deadline -> deadline.timeRemaining(TimeUnit.NANOSECONDS) / 4 * 3)
                 .orElse(PeerAdminClient.TIMEOUT.toNanos());
-        var unused = replicaForwarder
+        var _ = replicaForwarder
                 .apply(target, Duration.ofNanos(timeoutNanos))
                 .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
                 .whenComplete((response, failure) -> {
@@ -285,7 +285,7 @@ final class AdminCall<A> {
             otherwise.accept(AdminResponses.noLeader(dependencies.groupName()));
             return;
         }
-        var unused = replicaForwarder.apply(leader.get(), timeout).whenComplete((response, failure) -> {
+        var _ = replicaForwarder.apply(leader.get(), timeout).whenComplete((response, failure) -> {
             if (failure == null) {
                 respond(response);
             } else {

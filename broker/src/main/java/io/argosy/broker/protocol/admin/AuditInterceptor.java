@@ -137,7 +137,7 @@ final class AuditInterceptor implements ServerInterceptor {
             return;
         }
         ChangeNote note = auditEvent(operator, call.getMethodDescriptor(), audited.text, part);
-        var unused = auditRecorder.recordForwarded(note).thenAccept(response -> {
+        var _ = auditRecorder.recordForwarded(note).thenAccept(response -> {
             if (response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
                 call.eventNumbers.add(response.getNumber());
                 recordRemainingEventsAndExecute(operator, call, audited, change);
@@ -207,18 +207,16 @@ final class AuditInterceptor implements ServerInterceptor {
                     .ifPresent(change -> deduplicator.allowEventReuse(
                             change.caller, change.text.deduplicationKey(), eventNumbers, timers.nanoTime()));
             for (long about : eventNumbers) {
-                var unused = auditRecorder
-                        .recordOutcome(about, outcome(outcome))
-                        .thenAccept(response -> {
-                            if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
-                                log.warn(
-                                        "cannot record the outcome of an administrative change in the audit log change={}"
-                                                + " outcome={} cause={}",
-                                        about,
-                                        outcome.getCode(),
-                                        response.getStatus().getMessage());
-                            }
-                        });
+                var _ = auditRecorder.recordOutcome(about, outcome(outcome)).thenAccept(response -> {
+                    if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                        log.warn(
+                                "cannot record the outcome of an administrative change in the audit log change={}"
+                                        + " outcome={} cause={}",
+                                about,
+                                outcome.getCode(),
+                                response.getStatus().getMessage());
+                    }
+                });
             }
             super.close(end, trailers);
         }

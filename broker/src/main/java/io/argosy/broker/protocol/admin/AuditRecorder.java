@@ -73,7 +73,7 @@ public final class AuditRecorder {
             logEvent(0, note);
             return;
         }
-        var unused = recordForwarded(note).thenAccept(response -> {
+        var _ = recordForwarded(note).thenAccept(response -> {
             if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                 logEvent(0, note);
             }
@@ -150,7 +150,7 @@ public final class AuditRecorder {
         propose(request, outcome -> {
             if (outcome instanceof Outcome.NotLeader<Long> elsewhere
                     && elsewhere.leader().isPresent()) {
-                var unused = leaderAdmin
+                var _ = leaderAdmin
                         .send(elsewhere.leader().get(), AdminGrpc.getNoteChangeMethod(), request)
                         .whenComplete((response, failure) -> noted.complete(
                                 failure == null

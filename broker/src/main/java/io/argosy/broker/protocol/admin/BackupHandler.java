@@ -97,7 +97,7 @@ final class BackupHandler {
 
     private void respondWith(
             CompletableFuture<Outcome<Optional<String>>> change, AdminCall<ChangeBackupResponse> call) {
-        var unused = change.whenComplete((outcome, failure) -> {
+        var _ = change.whenComplete((outcome, failure) -> {
             if (failure != null) {
                 call.end(failureStatus(failure));
             } else if (outcome instanceof Outcome.Done<Optional<String>> done) {
@@ -174,7 +174,7 @@ final class BackupHandler {
             return;
         }
         StoreProbe probe = archiver.storeProbe();
-        var unused = probe.probeAsFollower(id)
+        var _ = probe.probeAsFollower(id)
                 .whenComplete(
                         (problem, failure) -> call.end(failure == null ? statusOf(problem) : failureStatus(failure)));
     }

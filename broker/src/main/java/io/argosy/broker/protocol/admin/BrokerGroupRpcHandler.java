@@ -54,7 +54,7 @@ record BrokerGroupRpcHandler(LeaderWiring leader) {
     }
 
     <A> void respond(AdminCall<A> call, Function<BrokerGroupCluster, CompletableFuture<A>> handler) {
-        var unused = CompletableFuture.completedFuture(leader.brokerGroups())
+        var _ = CompletableFuture.completedFuture(leader.brokerGroups())
                 .thenCompose(cluster -> handler.apply(cluster.orElseThrow()))
                 .whenComplete((response, failure) -> {
                     if (failure == null) {

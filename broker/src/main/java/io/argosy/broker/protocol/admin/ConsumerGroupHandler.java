@@ -221,7 +221,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                         .setMessages(filter.messages())
                         .setMore(filter.truncated()));
             }
-            var unused = failing.thenAcceptBoth(assignments, (messages, members) -> {
+            var _ = failing.thenAcceptBoth(assignments, (messages, members) -> {
                 members.forEach(member -> response.addMemberQueues(MemberQueues.newBuilder()
                         .setClientId(member.member())
                         .setTopic(member.topic())

@@ -122,7 +122,7 @@ record FeatureLevelHandler(FeatureLevelComponents components, PeerAdminClient pe
     }
 
     void raiseLevel(RaiseFeaturesRequest request, AdminCall<RaiseFeaturesResponse> call) {
-        var unused = components.upgrader().raiseNow().thenAccept(outcome -> {
+        var _ = components.upgrader().raiseNow().thenAccept(outcome -> {
             if (outcome instanceof Outcome.NotLeader notLeader) {
                 call.forward(notLeader.leader());
                 return;

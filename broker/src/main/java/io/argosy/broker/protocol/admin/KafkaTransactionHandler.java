@@ -206,7 +206,7 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
                 .filter(producer -> producer.state() == TransactionalProducer.State.OPEN)
                 .filter(producer -> selects(request, producer.claim(), producer.beginIndex()));
         if (found.isEmpty()) {
-            var unused = endWithoutOthers(request)
+            var _ = endWithoutOthers(request)
                     .thenAccept(status -> call.end(
                             switch (status) {
                                 case PENDING -> UNCONFIRMED;

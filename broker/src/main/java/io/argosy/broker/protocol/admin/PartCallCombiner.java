@@ -64,7 +64,7 @@ final class PartCallCombiner {
 
     private void call(String address) {
         ChangePartRequest request = combineOldest(address);
-        var unused = network.apply(address, request).whenComplete((response, failure) -> {
+        var _ = network.apply(address, request).whenComplete((response, failure) -> {
             if (failure == null) {
                 accept(address, request, response);
             } else {

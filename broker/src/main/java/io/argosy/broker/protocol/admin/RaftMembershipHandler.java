@@ -133,7 +133,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
 
     private static void respondWhenDone(
             CompletableFuture<RaftAdminResult> asked, AdminCall<?> call, BiConsumer<AdminStatus, String> decided) {
-        var unused = asked.whenComplete((result, failure) -> {
+        var _ = asked.whenComplete((result, failure) -> {
             if (failure != null) {
                 log.error("an operator's request failed", failure);
                 call.end(AdminResponses.status(

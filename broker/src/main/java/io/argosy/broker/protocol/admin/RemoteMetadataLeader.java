@@ -61,7 +61,7 @@ record RemoteMetadataLeader(PeerAdminClient client, ReplicaId leader) implements
     /** Serves these requests on the leader. */
     record Handler(MetadataLeader local) {
         void confirm(ConfirmLeaderRequest request, AdminCall<ConfirmLeaderResponse> call) {
-            var unused = local.confirm().whenComplete((confirmation, failure) -> {
+            var _ = local.confirm().whenComplete((confirmation, failure) -> {
                 if (failure != null) {
                     call.rejectNoLeader();
                     return;
@@ -76,16 +76,15 @@ record RemoteMetadataLeader(PeerAdminClient client, ReplicaId leader) implements
         }
 
         void autoCreate(AutoCreateTopicsRequest request, AdminCall<AutoCreateTopicsResponse> call) {
-            var unused = local.autoCreate(request.getUser(), request.getTopicsList())
-                    .thenAccept(rejections -> {
-                        var response = AutoCreateTopicsResponse.newBuilder().setStatus(AdminResponses.OK);
-                        rejections.forEach((topic, error) -> response.addRejectionsBuilder()
-                                .setTopic(topic)
-                                .setCode(error.code().name())
-                                .setReason(error.reason().name())
-                                .setMessage(error.text()));
-                        call.respond(response.build());
-                    });
+            var _ = local.autoCreate(request.getUser(), request.getTopicsList()).thenAccept(rejections -> {
+                var response = AutoCreateTopicsResponse.newBuilder().setStatus(AdminResponses.OK);
+                rejections.forEach((topic, error) -> response.addRejectionsBuilder()
+                        .setTopic(topic)
+                        .setCode(error.code().name())
+                        .setReason(error.reason().name())
+                        .setMessage(error.text()));
+                call.respond(response.build());
+            });
         }
     }
 }

@@ -50,7 +50,7 @@ final class ReplicaAdminHandler {
 
     void bootstrap(BootstrapRequest request, AdminCall<BootstrapResponse> call) {
         log.info("bootstrap requested group={}", dependencies.groupName());
-        var unused = dependencies.node().bootstrap().whenComplete((uuid, failure) -> {
+        var _ = dependencies.node().bootstrap().whenComplete((uuid, failure) -> {
             if (failure == null) {
                 log.info("group created name={} uuid={}", dependencies.groupName(), uuid);
                 call.respond(BootstrapResponse.newBuilder()

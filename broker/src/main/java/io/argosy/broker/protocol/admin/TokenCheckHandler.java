@@ -15,7 +15,7 @@ record TokenCheckHandler(TokenVerifier tokens) {
         boolean hasToken = !request.getToken().isEmpty();
         if (hasToken) {
             // This makes the next fetch count for the token, so that a foreign signature is reported as such.
-            var unused = tokens.identify(authorization, request.getUser());
+            var _ = tokens.identify(authorization, request.getUser());
         }
         call.after(tokens.refreshKeys(), refreshed -> {
             var response =

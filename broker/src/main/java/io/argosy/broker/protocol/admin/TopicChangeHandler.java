@@ -220,7 +220,7 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 ? builder.setReserveBytes(request.getReserveBytes()).build()
                 : builder.build();
         var limits = new BrokerGroupLimits(broker, call.caller()) {
-            /** Without a preview, only the reserve of a larger change is checked. */
+            // Without a preview, only the reserve of a larger change is checked.
             @Override
             public Optional<String> backlogProblem(TopicView before, TopicView after) {
                 return request.hasPreview() ? super.backlogProblem(before, after) : Optional.empty();

@@ -61,7 +61,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         } else if (ResourceNames.topicNameError(topic).isEmpty()
                 && manageProblem(call, Action.KAFKA_CREATE, Resource.TOPIC, topic)
                         .isPresent()) {
-            var unused = authorizer.allows(call.context(), Action.PUBLISH, Resource.TOPIC, topic)
+            var _ = authorizer.allows(call.context(), Action.PUBLISH, Resource.TOPIC, topic)
                     && authorizer.mayCreateBySending(call.context(), topic);
         }
     }
@@ -83,7 +83,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
             case TOPIC, CLUSTER -> true;
         };
         if (grantable && actions.stream().noneMatch(action -> holds(call, action, resource, name))) {
-            var unused = authorizer.allows(call.context(), Action.DESCRIBE, resource, name);
+            var _ = authorizer.allows(call.context(), Action.DESCRIBE, resource, name);
         }
         if (actions.stream().noneMatch(action -> allows(call, action, resource, name))) {
             AccessPermission wanted = AccessPermission.forAction(Action.DESCRIBE, resource, name);

@@ -46,7 +46,7 @@ final class CallBatcher<Q, A> {
         for (var batch = takeBatch(); !batch.isEmpty(); batch = takeBatch()) {
             CompletableFuture<?> ended = start(batch);
             if (!ended.isDone()) {
-                var unused = ended.whenComplete((done, failure) -> sendBatches());
+                var _ = ended.whenComplete((done, failure) -> sendBatches());
                 return;
             }
         }

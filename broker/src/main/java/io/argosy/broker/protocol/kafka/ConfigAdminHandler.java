@@ -112,7 +112,7 @@ record ConfigAdminHandler(AdminExchange exchange) {
         }
         exchange.access.requireDescribeConfigs(exchange.call, Resource.CLUSTER, "");
         if (!name.isEmpty()) {
-            var unused = requireBroker(name, cluster);
+            var _ = requireBroker(name, cluster);
         }
         return true;
     }

@@ -336,7 +336,7 @@ final class KafkaCall<R> {
     /** Like {@link #execute}, once the future has completed or failed. */
     void executeWhenDone(CompletableFuture<?> result, Runnable task) {
         Runnable release = holdRequest();
-        var unused = result.whenComplete((value, failure) -> {
+        var _ = result.whenComplete((value, failure) -> {
             execute(task);
             release.run();
         });

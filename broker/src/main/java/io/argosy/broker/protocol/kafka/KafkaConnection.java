@@ -443,7 +443,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             unwrittenFileResponses++;
             setCorked(true);
         }
-        var unused = frame.writeTo(context()).addListener(write -> {
+        var _ = frame.writeTo(context()).addListener(write -> {
             unwrittenResponses--;
             progressNanos = protocol.timers.nanoTime();
             call.releaseResponse();
@@ -521,7 +521,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         closing = true;
         if (!closed) {
             closed = true;
-            var unused = context().close();
+            var _ = context().close();
         }
     }
 

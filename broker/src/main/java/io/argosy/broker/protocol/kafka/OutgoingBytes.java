@@ -78,7 +78,7 @@ final class OutgoingBytes {
             return channel.write(toBuffer(channel.alloc()));
         }
         for (ReferenceCounted part : parts.subList(0, parts.size() - 1)) {
-            var unused = channel.write(part).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+            var _ = channel.write(part).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
         }
         return channel.write(parts.get(parts.size() - 1));
     }

@@ -193,7 +193,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 return;
             }
             var claim = new TransactionCommand.Claim(transactionalId, first.producerId(), first.producerEpoch());
-            var unused = publisher
+            var _ = publisher
                     .joinTransaction(call.context(), claim, call.version() >= IMPLICIT_BEGIN_VERSION_MIN)
                     .thenAccept(status -> runStep(() -> {
                         if (status != TransactionOutcome.Status.DONE) {

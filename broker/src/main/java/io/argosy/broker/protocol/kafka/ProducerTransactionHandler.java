@@ -127,7 +127,7 @@ final class ProducerTransactionHandler {
         Map<PartitionName, CommittedOffset> offsets = new LinkedHashMap<>();
         for (TxnOffsetCommit.RequestTopic topic : request.topics()) {
             // The coordinator reports the topics that this broker group does not serve.
-            var unused = metadata.ensurePinned(call.context(), topic.name());
+            var _ = metadata.ensurePinned(call.context(), topic.name());
             topic.partitions()
                     .forEach(partition -> offsets.put(
                             new PartitionName(topic.name(), partition.partitionIndex()),

@@ -59,7 +59,7 @@ final class ResourceBatch<T, V> {
             return;
         }
         int index = startedCount++;
-        var unused = CompletableFuture.completedFuture(resources.get(index))
+        var _ = CompletableFuture.completedFuture(resources.get(index))
                 .thenCompose(action)
                 .handle((value, failure) -> failure == null
                         ? new Outcome<V>(value, null)

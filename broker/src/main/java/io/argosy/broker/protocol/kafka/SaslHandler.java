@@ -79,17 +79,15 @@ final class SaslHandler {
         }
         Attempt attempt = new Attempt(call, exchange.rawTokens(), call.owner.protocol.users.authorizer());
         SaslStep step = exchange.next().apply(request.authBytes());
-        if (step instanceof SaslStep.Challenge challenge) {
-            login.expectToken(challenge.next(), exchange.rawTokens());
-            attempt.send(challenge.token(), 0);
-        } else if (step instanceof SaslStep.Proof proof) {
-            call.execute(() -> attempt.verify(proof));
-        } else if (step instanceof SaslStep.StoredProof proof) {
-            call.execute(() -> attempt.verify(proof));
-        } else if (step instanceof SaslStep.Bearer bearer) {
-            call.execute(() -> attempt.verify(bearer));
-        } else {
-            attempt.fail("", ((SaslStep.Invalid) step).reason());
+        switch (step) {
+            case SaslStep.Challenge challenge -> {
+                login.expectToken(challenge.next(), exchange.rawTokens());
+                attempt.send(challenge.token(), 0);
+            }
+            case SaslStep.Proof proof -> call.execute(() -> attempt.verify(proof));
+            case SaslStep.StoredProof proof -> call.execute(() -> attempt.verify(proof));
+            case SaslStep.Bearer bearer -> call.execute(() -> attempt.verify(bearer));
+            case SaslStep.Invalid invalid -> attempt.fail("", invalid.reason());
         }
     }
 
@@ -139,7 +137,7 @@ final class SaslHandler {
 
         /** Waits for a new signing key, because clients treat a failed login as fatal. */
         void verify(SaslStep.Bearer bearer) {
-            var unused = authorizer
+            var _ = authorizer
                     .tokens()
                     .identifyWithNewKeys(bearer.authorization(), bearer.user())
                     .thenAccept(identity -> finish(bearer, identity))

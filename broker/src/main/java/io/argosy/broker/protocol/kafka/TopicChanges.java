@@ -95,7 +95,7 @@ final class TopicChanges {
 
     private <T, V> void runRound(List<Change<T, V>> changes, long delayNanos, CompletableFuture<Void> done) {
         exchange.forgetFailedConfigs();
-        var unused = exchange.withTopics(
+        var _ = exchange.withTopics(
                         names.stream(),
                         ids,
                         topics -> ResourceBatch.run(

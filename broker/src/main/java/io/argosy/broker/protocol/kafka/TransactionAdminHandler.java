@@ -99,7 +99,7 @@ record TransactionAdminHandler(AdminExchange exchange) {
             pausedAt = null;
             sliceEndNanos = exchange.call.elapsedNanos() + SLICE_NANOS;
             if (filter.selectsOnlyOpen()) {
-                var unused = table().open().tailMap(last == null ? 0 : last.beginIndex(), false).values().stream()
+                var _ = table().open().tailMap(last == null ? 0 : last.beginIndex(), false).values().stream()
                         .allMatch(this);
             } else {
                 table().scan(last == null ? "" : last.transactionalId() + '\0', this);

@@ -264,7 +264,7 @@ final class UserTableEditor {
 
         private CompletableFuture<Void> delay(Duration duration) {
             var elapsed = new CompletableFuture<Void>();
-            var unused = exchange.services.timers().schedule(duration.toNanos(), () -> elapsed.complete(null));
+            var _ = exchange.services.timers().schedule(duration.toNanos(), () -> elapsed.complete(null));
             return elapsed;
         }
     }

@@ -284,7 +284,7 @@ public final class BrokerGroupRouteCache implements NameServerView, AutoCloseabl
         List<Runnable> answered = List.copyOf(refreshCallbacks);
         refreshCallbacks.clear();
         HostPort nameServer = nameServers.get(0);
-        var unused = channels.call(
+        var _ = channels.call(
                         nameServer.unresolved(), RoutesGrpc.getDescribeRoutesMethod(), buildRoutesRequest(), TIMEOUT)
                 .whenComplete((response, failure) -> thread.execute(() -> {
                     requestInFlight = false;
@@ -348,7 +348,7 @@ public final class BrokerGroupRouteCache implements NameServerView, AutoCloseabl
         if (!loaded && !refreshPending) {
             // Retry soon, because a new broker group accepts no clients until a name server has responded.
             refreshPending = true;
-            var unused = thread.schedule(this::retryFetch, INITIAL_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = thread.schedule(this::retryFetch, INITIAL_RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

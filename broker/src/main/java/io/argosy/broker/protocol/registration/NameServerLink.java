@@ -127,7 +127,7 @@ final class NameServerLink {
         ManagedChannel channel = prover.connect(createUnresolved(address.host(), address.port()), ACK_BYTES_MAX);
         ConnectionAttempt begun = new ConnectionAttempt(channel);
         attempt = Optional.of(begun);
-        var unused = prover.authenticate(channel)
+        var _ = prover.authenticate(channel)
                 .whenComplete((proved, failure) -> executor.execute(() -> {
                     if (failure == null) {
                         begun.open();

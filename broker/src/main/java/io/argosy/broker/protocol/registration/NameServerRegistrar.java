@@ -191,7 +191,7 @@ public final class NameServerRegistrar implements AutoCloseable {
             links.forEach(NameServerLink::markUnresponsive);
             task.run();
         } else {
-            var unused = thread.schedule(
+            var _ = thread.schedule(
                     () -> checkRegistration(registered, task, checksLeft - 1),
                     REGISTRATION_CHECK_MILLIS,
                     TimeUnit.MILLISECONDS);

@@ -71,7 +71,7 @@ final class StoreHostResolver {
         }
         if (nowMillis >= refreshAtMillis) {
             refreshAtMillis = nowMillis + REFRESH_MILLIS;
-            var unused = resolver.resolve(name).thenAccept(addresses -> onResolved(name, addresses));
+            var _ = resolver.resolve(name).thenAccept(addresses -> onResolved(name, addresses));
         }
         return address;
     }

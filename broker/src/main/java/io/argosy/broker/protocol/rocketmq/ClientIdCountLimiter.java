@@ -33,6 +33,7 @@ final class ClientIdCountLimiter {
     }
 
     /** Registers a client's first call on the connection. The registry is notified when the connection closes. */
+    @SuppressWarnings("ReferenceEquality")
     void register(String client, ClientConnection connection) {
         Set<String> all = clientIdsOf(connection);
         all.add(client);

@@ -94,7 +94,7 @@ final class ClientLivenessReporter {
             return;
         }
         reportInFlight = true;
-        CompletableFuture<ClientReportAck> unused = relayConnections
+        CompletableFuture<ClientReportAck> _ = relayConnections
                 .apply(leader)
                 .sendClientReport(report)
                 .whenComplete((ack, failure) -> {

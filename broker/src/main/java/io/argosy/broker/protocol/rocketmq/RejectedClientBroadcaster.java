@@ -54,7 +54,7 @@ record RejectedClientBroadcaster(
                         }))
                 .toArray(CompletableFuture<?>[]::new);
         CompletableFuture<Void> all = CompletableFuture.allOf(responses);
-        var unused = all.thenRun(told);
+        var _ = all.thenRun(told);
         timers.schedule(TIMEOUT_NANOS, () -> all.complete(null));
     }
 }

@@ -29,7 +29,7 @@ record RelayConnection(PeerChannels channels, InetSocketAddress address) {
 
     /** Authenticates the connection before the first stream needs it, and again after a disconnect. */
     void keepAuthenticated() {
-        var unused = channels.authenticatedChannel(address);
+        var _ = channels.authenticatedChannel(address);
     }
 
     /** Returns a stream that is not started yet, once the connection is authenticated. */

@@ -64,7 +64,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     void open() {
-        var unused = connection.newStream().whenComplete((stream, failure) -> {
+        var _ = connection.newStream().whenComplete((stream, failure) -> {
             if (failure == null) {
                 start(stream);
             } else {

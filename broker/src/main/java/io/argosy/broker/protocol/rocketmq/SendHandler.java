@@ -54,19 +54,22 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         for (int tag = in.readTag();
                 tag != 0 && messages.size() <= ClientListenerFactory.MESSAGES_MAX;
                 tag = in.readTag()) {
-            if (tag == (MESSAGES_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
-                int length = in.readRawVarint32();
-                int position = bytes.position() + in.getTotalBytesRead();
-                in.skipRawBytes(length);
-                messages.add(bytes.slice(position, length));
-            } else if (tag == SENDER_ID_FIELD_TAG) {
-                senderId = in.readRawLittleEndian64();
-            } else if (tag == (NamedProducerFields.NAME_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
-                producerName = in.readStringRequireUtf8();
-            } else {
-                in.skipField(tag);
-                if (tag >>> 3 == MESSAGES_FIELD) {
-                    throw new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the field messages has wire type " + (tag & 7));
+            switch (tag) {
+                case (MESSAGES_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED) -> {
+                    int length = in.readRawVarint32();
+                    int position = bytes.position() + in.getTotalBytesRead();
+                    in.skipRawBytes(length);
+                    messages.add(bytes.slice(position, length));
+                }
+                case SENDER_ID_FIELD_TAG -> senderId = in.readRawLittleEndian64();
+                case (NamedProducerFields.NAME_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED) ->
+                    producerName = in.readStringRequireUtf8();
+                default -> {
+                    in.skipField(tag);
+                    if (tag >>> 3 == MESSAGES_FIELD) {
+                        throw new BrokerError(
+                                ErrorCode.MESSAGE_CORRUPTED, "the field messages has wire type " + (tag & 7));
+                    }
                 }
             }
         }

@@ -82,7 +82,7 @@ final class TransactionCheckPoller {
                 .addAllAsked(checkedHalfMessageTickets)
                 .build();
         ReplicaId leader = view.leader().get();
-        CompletableFuture<ClientReportAck> unused = CompletableFuture.completedFuture(report)
+        CompletableFuture<ClientReportAck> _ = CompletableFuture.completedFuture(report)
                 .thenCompose(told -> view.isLeader()
                         ? pollLocally(told)
                         : relayConnections.apply(leader).sendClientReport(told))

@@ -415,7 +415,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             throttledRequestCount++;
         }
         MonotonicScheduler.Handle timeout = timers.schedule(delayNanos, () -> ready.complete(false));
-        var unused = ready.thenRun(() -> {
+        var _ = ready.thenRun(() -> {
             timeout.cancel();
             synchronized (this) {
                 throttledRequestCount--;

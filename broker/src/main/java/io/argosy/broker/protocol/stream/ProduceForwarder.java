@@ -68,7 +68,7 @@ final class ProduceForwarder {
 
     /** Opens the stream to the leader when the channel is ready. The headers identify the client. */
     void open(CompletableFuture<Channel> channel, Metadata headers) {
-        var unused = channel.whenComplete((ready, failure) -> syncContext.execute(() -> {
+        var _ = channel.whenComplete((ready, failure) -> syncContext.execute(() -> {
             if (failure != null) {
                 log.debug("cannot reach the leader to forward batches leader={} reason={}", leader, failure.toString());
                 end(false);

@@ -128,7 +128,7 @@ sealed interface SqlNode {
             Object second = right.evaluate(message);
             if (first == Unknown.UNKNOWN || second == Unknown.UNKNOWN) {
                 // Two missing values are equal, as in Apache RocketMQ's broker.
-                return first == second ? (Object) true : Unknown.UNKNOWN;
+                return first.equals(second) ? (Object) true : Unknown.UNKNOWN;
             }
             Optional<Integer> comparison = compare(first, second);
             return comparison.isPresent() ? (Object) (comparison.get() == 0) : Unknown.UNKNOWN;

@@ -205,6 +205,7 @@ final class SqlParser {
         return found;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private SqlNode parsePrimary() {
         Token token = current();
         if (accept("(")) {

@@ -235,18 +235,16 @@ final class ConsumerProgressStore {
                 return true;
             }
             QueueProgress progress = loaded.computeIfAbsent(queue, absent -> new QueueProgress());
-            if (part == HEADER_ROW_TYPE) {
-                restoreQueueHeader(progress, ByteBuffer.wrap(value));
-            } else if (part == ACK_CHUNK_ROW) {
-                long[] words = new long[value.length / Long.BYTES];
-                ByteBuffer.wrap(value).asLongBuffer().get(words);
-                progress.acked().restoreBitmapChunk(fields.getLong(), words);
-            } else if (part == LEASES_ROW_TYPE) {
-                decodeLeases(value, progress);
-            } else if (part == COMMIT_ROW_TYPE) {
-                withCommitRow.add(queue);
-            } else {
-                throw new IllegalStateException("progress key with part " + part + " of " + queue);
+            switch (part) {
+                case HEADER_ROW_TYPE -> restoreQueueHeader(progress, ByteBuffer.wrap(value));
+                case ACK_CHUNK_ROW -> {
+                    long[] words = new long[value.length / Long.BYTES];
+                    ByteBuffer.wrap(value).asLongBuffer().get(words);
+                    progress.acked().restoreBitmapChunk(fields.getLong(), words);
+                }
+                case LEASES_ROW_TYPE -> decodeLeases(value, progress);
+                case COMMIT_ROW_TYPE -> withCommitRow.add(queue);
+                default -> throw new IllegalStateException("progress key with part " + part + " of " + queue);
             }
             return true;
         });

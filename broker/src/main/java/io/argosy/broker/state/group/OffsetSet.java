@@ -14,6 +14,7 @@ import java.util.TreeMap;
  * and empty chunks are not allocated, so long ranges of present or absent offsets take almost no memory. Not
  * thread-safe.
  */
+@SuppressWarnings("ReferenceEquality") // FULL_CHUNK is recognized by identity.
 public final class OffsetSet {
 
     public static final int OFFSETS_PER_CHUNK = 4096;

@@ -156,52 +156,59 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
         }
 
         private void write(ProgressChange change) throws IOException {
-            if (change instanceof ProgressChange.Acked acked) {
-                out.write((byte) (acked.expired() ? OP_DISCARD_EXPIRED : OP_ACK));
-                out.writeUInt64NoTag(acked.firstOffset());
-                out.writeUInt32NoTag(acked.count());
-            } else if (change instanceof ProgressChange.Leased leased) {
-                Lease lease = leased.lease();
-                out.write((byte) (lease.failure().isEmpty() ? OP_LEASE : OP_NACK));
-                out.writeUInt64NoTag(leased.firstOffset());
-                out.writeUInt32NoTag(leased.count());
-                out.writeUInt32NoTag(lease.attempt());
-                out.writeUInt64NoTag(lease.visibleAtMillis());
-                out.writeFixed64NoTag(lease.receiptNonce());
-                out.writeUInt32NoTag(indexOf(lease.clientId(), stringTable));
-                out.writeFixed64NoTag(lease.receiveAttemptHash());
-                out.writeUInt32NoTag(lease.kind().code);
-                if (!lease.failure().isEmpty()) {
-                    out.writeUInt32NoTag(indexOf(lease.failure(), stringTable));
+            switch (change) {
+                case ProgressChange.Acked acked -> {
+                    out.write((byte) (acked.expired() ? OP_DISCARD_EXPIRED : OP_ACK));
+                    out.writeUInt64NoTag(acked.firstOffset());
+                    out.writeUInt32NoTag(acked.count());
                 }
-            } else if (change instanceof ProgressChange.Opened opened) {
-                out.write((byte) OP_OPEN);
-                out.writeUInt64NoTag(opened.baseOffset());
-            } else if (change instanceof ProgressChange.Advanced advanced) {
-                out.write((byte) OP_ADVANCE);
-                out.writeUInt64NoTag(advanced.offset());
-            } else if (change instanceof ProgressChange.PullCommitted committed) {
-                out.write((byte) OP_PULL_COMMIT);
-                out.writeUInt64NoTag(committed.offset());
-            } else if (change instanceof ProgressChange.OffsetReset reset) {
-                out.write((byte) (reset.keptEndOffset() == 0 ? OP_RESET : OP_RESET_BETWEEN_GAPS));
-                out.writeUInt64NoTag(reset.baseOffset());
-                out.writeFixed64NoTag(reset.minValidReceiptNonce());
-                if (reset.keptEndOffset() != 0) {
-                    out.writeUInt64NoTag(reset.keptEndOffset());
+                case ProgressChange.Leased leased -> {
+                    Lease lease = leased.lease();
+                    out.write((byte) (lease.failure().isEmpty() ? OP_LEASE : OP_NACK));
+                    out.writeUInt64NoTag(leased.firstOffset());
+                    out.writeUInt32NoTag(leased.count());
+                    out.writeUInt32NoTag(lease.attempt());
+                    out.writeUInt64NoTag(lease.visibleAtMillis());
+                    out.writeFixed64NoTag(lease.receiptNonce());
+                    out.writeUInt32NoTag(indexOf(lease.clientId(), stringTable));
+                    out.writeFixed64NoTag(lease.receiveAttemptHash());
+                    out.writeUInt32NoTag(lease.kind().code);
+                    if (!lease.failure().isEmpty()) {
+                        out.writeUInt32NoTag(indexOf(lease.failure(), stringTable));
+                    }
                 }
-            } else if (change instanceof ProgressChange.Skipped skipped) {
-                out.write((byte) OP_SKIP);
-                out.writeUInt64NoTag(skipped.offset());
-            } else if (change instanceof CommittedOffset committed) {
-                out.write((byte) (committed.hasEpoch() ? OP_KAFKA_COMMIT_WITH_EPOCH : OP_KAFKA_COMMIT));
-                out.writeUInt64NoTag(committed.offset());
-                out.writeStringNoTag(committed.metadata());
-                if (committed.hasEpoch()) {
-                    out.writeUInt32NoTag(committed.epoch());
+                case ProgressChange.Opened opened -> {
+                    out.write((byte) OP_OPEN);
+                    out.writeUInt64NoTag(opened.baseOffset());
                 }
-            } else {
-                throw new AssertionError(change);
+                case ProgressChange.Advanced advanced -> {
+                    out.write((byte) OP_ADVANCE);
+                    out.writeUInt64NoTag(advanced.offset());
+                }
+                case ProgressChange.PullCommitted committed -> {
+                    out.write((byte) OP_PULL_COMMIT);
+                    out.writeUInt64NoTag(committed.offset());
+                }
+                case ProgressChange.OffsetReset reset -> {
+                    out.write((byte) (reset.keptEndOffset() == 0 ? OP_RESET : OP_RESET_BETWEEN_GAPS));
+                    out.writeUInt64NoTag(reset.baseOffset());
+                    out.writeFixed64NoTag(reset.minValidReceiptNonce());
+                    if (reset.keptEndOffset() != 0) {
+                        out.writeUInt64NoTag(reset.keptEndOffset());
+                    }
+                }
+                case ProgressChange.Skipped skipped -> {
+                    out.write((byte) OP_SKIP);
+                    out.writeUInt64NoTag(skipped.offset());
+                }
+                case CommittedOffset committed -> {
+                    out.write((byte) (committed.hasEpoch() ? OP_KAFKA_COMMIT_WITH_EPOCH : OP_KAFKA_COMMIT));
+                    out.writeUInt64NoTag(committed.offset());
+                    out.writeStringNoTag(committed.metadata());
+                    if (committed.hasEpoch()) {
+                        out.writeUInt32NoTag(committed.epoch());
+                    }
+                }
             }
         }
 

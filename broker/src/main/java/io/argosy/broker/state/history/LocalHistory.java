@@ -109,7 +109,7 @@ public final class LocalHistory implements SharedFiles {
                 .filter(file -> file.state() == HistoryFile.State.LIVE)
                 .findFirst()
                 .map(file -> {
-                    var unused = directory.verify(file.name());
+                    var _ = directory.verify(file.name());
                     return new CheckedFile(
                             SCRUB_PREFIX + file.name(), file.name().sizeBytes(), Optional.empty());
                 });

@@ -69,38 +69,44 @@ final class OffsetCopyCodec {
     }
 
     static void write(CodedOutputStream out, OffsetCopyChange change) throws IOException {
-        if (change instanceof Begin begin) {
-            out.writeRawByte(BEGIN);
-            write(out, begin.origin());
-        } else if (change instanceof Loaded) {
-            out.writeRawByte(LOADED);
-        } else if (change instanceof Drop) {
-            out.writeRawByte(DROP);
-        } else if (change instanceof Announce announce) {
-            out.writeRawByte(ANNOUNCE);
-            out.writeStringNoTag(announce.group());
-            out.writeBoolNoTag(announce.unstable());
-        } else if (change instanceof Confirm confirm) {
-            out.writeRawByte(CONFIRM);
-            out.writeStringNoTag(confirm.group());
-            write(out, confirm.key());
-            out.writeStringNoTag(confirm.topic());
-            write(out, confirm.offset());
-        } else if (change instanceof Mark mark) {
-            out.writeRawByte(MARK);
-            out.writeStringNoTag(mark.group());
-        } else if (change instanceof Defer defer) {
-            out.writeRawByte(DEFER);
-            out.writeStringNoTag(defer.group());
-            write(out, defer.key());
-            out.writeStringNoTag(defer.topic());
-            write(out, defer.commit());
-        } else if (change instanceof Replace replace) {
-            out.writeRawByte(REPLACE);
-            write(out, replace.report());
-        } else {
-            out.writeRawByte(REMOVE);
-            out.writeStringNoTag(((Remove) change).group());
+        switch (change) {
+            case Begin begin -> {
+                out.writeRawByte(BEGIN);
+                write(out, begin.origin());
+            }
+            case Loaded _ -> out.writeRawByte(LOADED);
+            case Drop _ -> out.writeRawByte(DROP);
+            case Announce announce -> {
+                out.writeRawByte(ANNOUNCE);
+                out.writeStringNoTag(announce.group());
+                out.writeBoolNoTag(announce.unstable());
+            }
+            case Confirm confirm -> {
+                out.writeRawByte(CONFIRM);
+                out.writeStringNoTag(confirm.group());
+                write(out, confirm.key());
+                out.writeStringNoTag(confirm.topic());
+                write(out, confirm.offset());
+            }
+            case Mark mark -> {
+                out.writeRawByte(MARK);
+                out.writeStringNoTag(mark.group());
+            }
+            case Defer defer -> {
+                out.writeRawByte(DEFER);
+                out.writeStringNoTag(defer.group());
+                write(out, defer.key());
+                out.writeStringNoTag(defer.topic());
+                write(out, defer.commit());
+            }
+            case Replace replace -> {
+                out.writeRawByte(REPLACE);
+                write(out, replace.report());
+            }
+            case Remove remove -> {
+                out.writeRawByte(REMOVE);
+                out.writeStringNoTag(remove.group());
+            }
         }
     }
 

@@ -481,6 +481,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static int hashEncoding(int firstOrdinal, int count, TagHashes hashes) {
         if (hashes == TagHashes.NONE) {
             return 0;

@@ -21,7 +21,7 @@ public record HeldBackRanges(QueueIndex index, int topicId, int queueId) {
         int[] rangesLeft = {EXAMINED_RANGES_MAX};
         Map<Long, Boolean> committedByTransaction = new HashMap<>();
         index.visitRanges(topicId, queueId, end[0], max, range -> {
-            if (committedByTransaction.computeIfAbsent(range.transaction(), unused -> isCommitted(range))) {
+            if (committedByTransaction.computeIfAbsent(range.transaction(), _ -> isCommitted(range))) {
                 end[0] = range.endOffset();
             }
             return --rangesLeft[0] > 0;

@@ -65,6 +65,7 @@ public interface MessageTtls {
     }
 
     /** Returns the times that apply if the messages are added to the topic now: their own, or else its default. */
+    @SuppressWarnings("ReferenceEquality")
     default MessageTtls resolve(TopicView topic, FeatureLevel features) {
         long defaultMillis = topic.defaultTtlMillis();
         if ((this == NONE && defaultMillis == 0)

@@ -65,6 +65,7 @@ final class NewRange {
         return sizeBytes;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean hasTtls() {
         return ttls != MessageTtls.NONE;
     }

@@ -57,7 +57,7 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
             before = visitor.nextOffset();
             Optional<QueueIndexRow> compacted = compactedRowAt(topicId, queueId, before);
             if (compacted.isPresent()) {
-                var unused = visitor.test(compacted.get());
+                var _ = visitor.test(compacted.get());
             } else if (storedRowAt(topicId, queueId, before).filter(hinting).isPresent()) {
                 scanRows(topicId, queueId, visitor.nextOffset(), visitor.endOffset(), hinting);
             }
@@ -176,7 +176,7 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
             return wantsMore[0];
         });
         if (wantsMore[0] && open.isPresent()) {
-            var unused = visitor.test(open.get());
+            var _ = visitor.test(open.get());
         }
     }
 }

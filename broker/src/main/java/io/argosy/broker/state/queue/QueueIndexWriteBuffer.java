@@ -103,6 +103,7 @@ final class QueueIndexWriteBuffer {
             length = 0;
         }
 
+        @SuppressWarnings("ReferenceEquality")
         synchronized void publishToReaders() {
             visibleBaseOffset = baseOffset;
             visibleLength = length;
@@ -188,21 +189,24 @@ final class QueueIndexWriteBuffer {
         while (rest.hasRemaining()) {
             OpenRow queue = queue(topicId, rest.getInt());
             byte type = rest.get();
-            if (type == OP_OPEN) {
-                dropRow(queue);
-                startRow(queue, rest.getLong(), readRange(value, rest));
-            } else if (type == OP_APPEND) {
-                byte[] run = readRange(value, rest);
-                // While replaying the recovery journal, append this record to the queue's buffered index row. If no row
-                // is buffered, the complete row is already in the store, so skip the record.
-                if (queue.isOpen()) {
-                    queue.add(run);
+            switch (type) {
+                case OP_OPEN -> {
+                    dropRow(queue);
+                    startRow(queue, rest.getLong(), readRange(value, rest));
                 }
-                dirtyRows.add(queue);
-            } else if (type == OP_CLOSE) {
-                dropRow(queue);
-            } else {
-                throw new IllegalStateException("the journal of the queue index has a record of unknown type " + type);
+                case OP_APPEND -> {
+                    byte[] run = readRange(value, rest);
+                    // While replaying the recovery journal, append this record to the queue's buffered index row. If no
+                    // row is buffered, the complete row is already in the store, so skip the record.
+                    if (queue.isOpen()) {
+                        queue.add(run);
+                    }
+                    dirtyRows.add(queue);
+                }
+                case OP_CLOSE -> dropRow(queue);
+                default ->
+                    throw new IllegalStateException(
+                            "the journal of the queue index has a record of unknown type " + type);
             }
         }
     }

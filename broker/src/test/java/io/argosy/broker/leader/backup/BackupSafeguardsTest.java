@@ -136,7 +136,7 @@ final class BackupSafeguardsTest {
     void backupIsNotMarkedHandedOverAgainWhileTheCancellationIsUncommitted(Action action) throws IOException {
         handOver();
         replica.raft.pauseCommits();
-        var unused = replica.requestBackupChange(action, false);
+        var _ = replica.requestBackupChange(action, false);
         replica.runFor(SETTLE_TIME);
         assertThat(journalHead().handOverIndex()).isEmpty();
         assertThat(acceptsWrites()).isFalse();

@@ -221,7 +221,7 @@ final class HistoryBackupTest {
         assertThat(archive().deleteExpiredHistory()).isEqualTo(1);
         archive().history().upload(orphan, List.of(ByteBuffer.allocate(1)));
 
-        var unused = new SampleArchive(store, replica.keys, "g1", directory);
+        var _ = new SampleArchive(store, replica.keys, "g1", directory);
 
         assertThat(archive().deleteExpiredHistory()).isZero();
     }

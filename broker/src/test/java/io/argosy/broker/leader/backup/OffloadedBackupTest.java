@@ -185,7 +185,7 @@ final class OffloadedBackupTest {
 
     /** Turns the replica into a copy, whose files are only in the origin. Any write to the origin then fails the test. */
     private List<HistoryFileName> restoreAsCopy(String... texts) throws IOException {
-        var unused = new SampleArchive(replica.origin, replica.keys, "g1", directory);
+        var _ = new SampleArchive(replica.origin, replica.keys, "g1", directory);
         HistoryObjects objects = new Archive(replica.origin, replica.keys, "g1").history();
         List<HistoryFileName> names = new ArrayList<>();
         for (String text : texts) {

@@ -34,7 +34,7 @@ class ClockSetForwardTest {
         ConsumingFixture.Sink waiting = f.call("c2", receiveRequest("g").setLongPollingTimeout(seconds(20)));
         Duration almost = Duration.ofSeconds(3_599);
 
-        var unused = f.consumeService.advanceTime(almost, () -> f.loop.setClockForward(almost));
+        var _ = f.consumeService.advanceTime(almost, () -> f.loop.setClockForward(almost));
         f.advanceTime(900);
         assertThat(waiting.hasResponse()).isFalse();
         f.advanceTime(200);

@@ -496,7 +496,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     void redriveKeepsMessageGroupOrder() {
         createDeadLettersOutOfOrder();
         List<DeadLetterRef> deadLetters = new ArrayList<>(listDeadLetters(MessageFilter.ALL, 0));
-        deadLetters.sort(java.util.Comparator.comparing(DeadLetterRef::originOffset));
+        deadLetters.sort(java.util.Comparator.comparingLong(DeadLetterRef::originOffset));
         List<RedriveResult> responses = new ArrayList<>();
 
         consumeService.deadLetters().redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);

@@ -215,7 +215,7 @@ class PushLeasesTest {
         deliverOne(renewableRequest());
         Duration skipped = Duration.ofHours(2);
 
-        var unused = f.consumeService.advanceTime(skipped, () -> f.loop.setClockForward(skipped));
+        var _ = f.consumeService.advanceTime(skipped, () -> f.loop.setClockForward(skipped));
 
         assertRedeliveredAfter(30_000);
     }

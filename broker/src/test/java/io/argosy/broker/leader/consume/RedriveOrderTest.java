@@ -153,7 +153,7 @@ final class RedriveOrderTest extends ConsumerGroupFixture {
                 .deadLetters()
                 .listDeadLetters("g", MessageFilter.ALL, 0, 0, page -> listed.addAll(page.deadLetters()));
         loop.runUntilIdle();
-        listed.sort(Comparator.comparing(DeadLetterRef::originQueue).thenComparing(DeadLetterRef::originOffset));
+        listed.sort(Comparator.comparingInt(DeadLetterRef::originQueue).thenComparingLong(DeadLetterRef::originOffset));
         workers = workerTasks::push;
         return listed;
     }

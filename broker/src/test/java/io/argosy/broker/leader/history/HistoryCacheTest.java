@@ -126,7 +126,7 @@ class HistoryCacheTest {
         offloadFiles(40);
         offload.limitToFiles(40);
         for (int i = 1; i < 40; i++) {
-            var unused = readWhenCached(i, TOPIC);
+            var _ = readWhenCached(i, TOPIC);
         }
 
         var other = readWhenCached(0, OTHER_TOPIC);
@@ -165,7 +165,7 @@ class HistoryCacheTest {
         offloadFiles(41);
         offload.limitToFiles(4);
         for (int i = 1; i <= 40; i++) {
-            var unused = request(i, TOPIC);
+            var _ = request(i, TOPIC);
         }
 
         var read = readWhenCached(0, TOPIC);
@@ -233,7 +233,7 @@ class HistoryCacheTest {
         offloadFiles(5);
         offload.limitToFiles(4);
         IntStream.range(0, 3).forEach(i -> {
-            var unused = request(i, TOPIC);
+            var _ = request(i, TOPIC);
         });
         offload.advance(DOWNLOAD_TIME);
         cache.readAhead(files.get(3), TOPIC);

@@ -80,7 +80,9 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         int groups = 1 + random.nextInt(seed % 2 == 0 ? 5 : 300);
         for (int offset = 0; offset < MESSAGES; offset++) {
             // A hash of 0 is a message without a group; some groups are rare.
-            messageGroupHashes[offset] = Math.min(random.nextInt(groups + 1), random.nextInt(groups + 1));
+            int first = random.nextInt(groups + 1);
+            int second = random.nextInt(groups + 1);
+            messageGroupHashes[offset] = Math.min(first, second);
             unackedOffsetsByGroupHash
                     .computeIfAbsent(messageGroupHashes[offset], hash -> new TreeSet<>())
                     .add((long) offset);

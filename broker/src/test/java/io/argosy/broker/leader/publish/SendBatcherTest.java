@@ -82,8 +82,7 @@ final class SendBatcherTest {
                     .containsExactly(0L, 1L);
         } finally {
             busy.countDown();
-            var unused =
-                    networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+            var _ = networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
         }
     }
 
@@ -92,7 +91,7 @@ final class SendBatcherTest {
         var networkThread = EventLoops.newGroup("test-network", 1);
         Response first = networkThread.submit(() -> startSend(message("a"))).get();
         Response second = startSend(message("b"));
-        var unused = networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+        var _ = networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
 
         leader.raft.resumeCommits();
 

@@ -128,7 +128,7 @@ class HistoryFetcherTest extends HistoryFixture {
     void intactFileIsNotDownloadedAfterAFailedRead() {
         startFetcher();
 
-        var unused = directory.markCorrupt(small, "too many open files");
+        var _ = directory.markCorrupt(small, "too many open files");
 
         assertThat(askedReplicas).isEmpty();
         assertComplete();
@@ -144,7 +144,7 @@ class HistoryFetcherTest extends HistoryFixture {
             return downloads.getLast();
         };
 
-        var unused = new HistoryFetcher(leader.raft, leader.state, Optional.of(backup), thread);
+        var _ = new HistoryFetcher(leader.raft, leader.state, Optional.of(backup), thread);
         assertThat(askedReplicas).containsExactly(2, 3);
         downloads.remove().completeExceptionally(new IOException("the store is unreachable"));
         thread.endPauses(1);

@@ -30,7 +30,7 @@ final class OpenTransactionRetentionTest extends HistoryFixture {
 
     private static final int FIRST_RECORD = 2;
 
-    private enum Deletion {
+    enum Deletion {
         STORAGE_LIMIT,
         NAMESPACE_LIMIT,
         SIZE_LIMIT,

@@ -59,7 +59,7 @@ final class PendingMessageBudgetTest {
     private int sendUntilRejected(String name) {
         int sent = 0;
         for (; sent < 500 && budget.rejectionReason(topic(name)).isEmpty(); sent++) {
-            var unused = storePending(name);
+            var _ = storePending(name);
         }
         return sent;
     }
@@ -119,7 +119,7 @@ final class PendingMessageBudgetTest {
     @Test
     void twoOverBudgetTopicsOrNamespacesCannotStarveOtherTopics() {
         for (int i = 0; i < 2 * 64; i++) {
-            var unused = storePending(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
+            var _ = storePending(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
         }
 
         assertThat(sendUntilRejected("shop%reminders") + sendUntilRejected("bank%reminders"))

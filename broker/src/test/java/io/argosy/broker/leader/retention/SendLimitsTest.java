@@ -80,7 +80,7 @@ class SendLimitsTest extends SpaceFixture {
         List<Topic> ledgers =
                 List.of(new Topic("a%one", 600, 0), new Topic("a%two", 400, 0), new Topic("b%one", 1000, 0));
         ledgers.forEach(topic -> topic.forever = true);
-        var unused = new Topic("a%clicks", 5000, 0);
+        var _ = new Topic("a%clicks", 5000, 0);
 
         assertThat(topics)
                 .map(topic -> blockOf(topic).map(Cause::name).orElse(""))

@@ -108,8 +108,7 @@ class SpacePolicyTest extends SpaceFixture {
 
     @Test
     void largestTopicOfTheLargestNamespaceIsCutFirst() {
-        var unused =
-                List.of(new Topic("a%large", 0, 2700), new Topic("a%small", 0, 2000), new Topic("b%only", 0, 2900));
+        var _ = List.of(new Topic("a%large", 0, 2700), new Topic("a%small", 0, 2000), new Topic("b%only", 0, 2900));
 
         assertThat(keptBytes()).containsExactly(2100L, 2000L, 2900L);
     }
@@ -138,7 +137,7 @@ class SpacePolicyTest extends SpaceFixture {
     @Test
     void deletableTopicsKeepATwentiethBesideUndeletableOnes() {
         new Topic("ledger", 7500, 0).forever = true;
-        var unused = new Topic("clicks", 900, 0);
+        var _ = new Topic("clicks", 900, 0);
 
         assertThat(keptBytes()).containsExactly(7500L, 500L);
     }
@@ -147,7 +146,7 @@ class SpacePolicyTest extends SpaceFixture {
     void storageLimitOfANamespaceCutsOnlyItsDeletableTopicsEvenWithFreeSpace() {
         storageLimits.put("a", 1000L);
         new Topic("a%ledger", 800, 0).forever = true;
-        var unused = List.of(new Topic("a%clicks", 0, 500), new Topic("b%clicks", 3000, 0));
+        var _ = List.of(new Topic("a%clicks", 0, 500), new Topic("b%clicks", 3000, 0));
 
         assertThat(policy().bytesToKeep(Map.of())).isEqualTo(Map.of(1, 800L, 2, 200L, 3, 3000L));
     }
@@ -191,7 +190,7 @@ class SpacePolicyTest extends SpaceFixture {
         forRandomTopics(random -> {
             topics.clear();
             for (int i = random.nextInt(200); i >= 0; i--) {
-                var unused = new Topic((random.nextInt(5) == 0 ? "" : "a%") + "t" + i, 100, 1 + random.nextInt(20));
+                var _ = new Topic((random.nextInt(5) == 0 ? "" : "a%") + "t" + i, 100, 1 + random.nextInt(20));
             }
             Topic first = new Topic("b%first", 0, random.nextInt((int) POOL_BYTES / 3));
             Topic second = new Topic("%DLQ%b%group", 0, POOL_BYTES / 3 - first.unreadBytes);
@@ -231,7 +230,7 @@ class SpacePolicyTest extends SpaceFixture {
     @Test
     void withoutHistoryFilesRisksAreReportedOnceTheLogIsHalfFull() {
         hasHistoryFiles = false;
-        var unused = List.of(new Topic("payments", 0, 800), new Topic("clicks", 0, 6000), new Topic("idle", 0, 0));
+        var _ = List.of(new Topic("payments", 0, 800), new Topic("clicks", 0, 6000), new Topic("idle", 0, 0));
 
         assertThat(topicsAtRisk(0.49)).isEmpty();
         assertThat(topicsAtRisk(0.5))
@@ -247,7 +246,7 @@ class SpacePolicyTest extends SpaceFixture {
         assertThat(List.of(100_000L, 80_000L, 40_000L, 200_000L, 1L << 40))
                 .map(bytes -> {
                     capacity.set(bytes);
-                    var unused = monitor.limits();
+                    var _ = monitor.limits();
                     leader.nowMillis.addAndGet(Duration.ofHours(2).toMillis());
                     return monitor.limits().poolBytes();
                 })
@@ -257,7 +256,7 @@ class SpacePolicyTest extends SpaceFixture {
     @Test
     void tenThousandTopicsShareTheBudget() {
         IntStream.range(0, 10_000).forEach(i -> {
-            var unused = new Topic(NAMESPACE_PREFIXES.get(i % 2) + "t" + i, 0, 1000);
+            var _ = new Topic(NAMESPACE_PREFIXES.get(i % 2) + "t" + i, 0, 1000);
         });
 
         var policy = new SpacePolicy(new StorageLimits(10_000_000, 0, limits().namespaces(), true), backlogs());

@@ -106,7 +106,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
             leader.commit(
                     new StorePendingBatch(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
         }
-        var unused = new DelayedMessageScheduler(
+        var _ = new DelayedMessageScheduler(
                 leader.proposer,
                 this,
                 leader.pendingTable,

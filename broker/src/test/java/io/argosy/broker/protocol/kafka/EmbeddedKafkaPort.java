@@ -90,7 +90,7 @@ public final class EmbeddedKafkaPort {
         ClientConnection client = ClientConnection.forForwardedClient(limits, "client:1");
         EmbeddedChannel channel = new EmbeddedChannel(protocol.handler(client, Optional.empty()));
         channel.config().setAllocator(new UnpooledByteBufAllocator(false, true));
-        var unused = channel.closeFuture().addListener(closed -> client.close());
+        var _ = channel.closeFuture().addListener(closed -> client.close());
         return channel;
     }
 

@@ -286,7 +286,7 @@ class GoAndCppClientsTest {
 
         @Override
         public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> call) {
-            CompletableFuture<Void> unused = commitReplicated.thenRun(() -> {
+            CompletableFuture<Void> _ = commitReplicated.thenRun(() -> {
                 committedOffset = request.getOffset();
                 respond(
                         call,

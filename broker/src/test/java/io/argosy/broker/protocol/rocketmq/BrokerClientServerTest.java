@@ -219,7 +219,7 @@ final class BrokerClientServerTest {
         List<String> ids = IntStream.range(0, 200).mapToObj(i -> "m" + i).toList();
         SingleReplicaClient client = clientOf(1);
         // Calls that wait for their connection leave in any order.
-        var unused = client.blockingStub().queryRoute(routeRequest("known"));
+        var _ = client.blockingStub().queryRoute(routeRequest("known"));
         List<ListenableFuture<SendMessageResponse>> sent = new ArrayList<>();
         for (String id : ids) {
             sent.add(client.futureStub().sendMessage(SingleReplicaClient.newSendRequest(id)));
@@ -366,7 +366,7 @@ final class BrokerClientServerTest {
         for (int replica = 1; replica <= 2; replica++) {
             SingleReplicaClient client = clientOf(replica);
             received.add(receiveAsPushConsumer(client));
-            var unused = client.blockingStub().queryAssignment(assignmentRequest("known"));
+            var _ = client.blockingStub().queryAssignment(assignmentRequest("known"));
         }
         await().until(() -> group.store.stalledCalls.size() == 2);
         group.replica(2).setBehavior(FakeReplica.Behavior.SERVE);
@@ -389,7 +389,7 @@ final class BrokerClientServerTest {
         CompletableFuture<Code> received = receiveAsPushConsumer(client);
         await().until(() -> group.store.stalledCalls.size() == 1);
 
-        var unused = client.blockingStub().notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
+        var _ = client.blockingStub().notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
 
         assertThat(received.get(60, TimeUnit.SECONDS)).isEqualTo(Code.MESSAGE_NOT_FOUND);
         await().until(() -> group.store.stalledCalls.get(0).isCancelled());
@@ -516,7 +516,7 @@ final class BrokerClientServerTest {
         Context.CancellableContext caller = Context.current().withCancellation();
         for (int replica = 1; replica <= 2; replica++) {
             SingleReplicaClient client = clientOf(replica);
-            var unused = caller.wrap(() -> client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m")))
+            var _ = caller.wrap(() -> client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m")))
                     .call();
         }
         await().until(() -> group.store.stalledCalls.size() == 2);

@@ -162,7 +162,7 @@ final class ClusterSimulation {
 
     /** Runs the action outside the future, which would hide its exceptions. */
     private <T> void onSuccess(CompletableFuture<T> future, Consumer<T> action) {
-        var unused = future.whenComplete((result, failure) -> world.after(0, () -> {
+        var _ = future.whenComplete((result, failure) -> world.after(0, () -> {
             if (failure == null) {
                 action.accept(result);
             } else {

@@ -210,7 +210,7 @@ final class CoordinatorFencingTest {
         var release = new CompletableFuture<Boolean>();
         world.interceptStep = (step, call) ->
                 step.step() == Step.JOIN ? call.get().thenCombine(release, (outcome, any) -> outcome) : call.get();
-        var unused = earlier.send(group(3), 3);
+        var _ = earlier.send(group(3), 3);
         world.run(100);
         isolateAndMoveHome();
 

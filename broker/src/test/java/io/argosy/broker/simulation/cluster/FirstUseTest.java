@@ -546,7 +546,7 @@ final class FirstUseTest {
                 create(name, group.repeat(1 + world.random.nextInt(2)));
             } else if (choice < 30) {
                 SimulatedLeader leader = world.leader(group);
-                var unused = prepare(group, name).whenComplete((done, failure) -> {
+                var _ = prepare(group, name).whenComplete((done, failure) -> {
                     if (failure != null) {
                         violations.add(failure.toString());
                     } else if (!leader.deposed) {

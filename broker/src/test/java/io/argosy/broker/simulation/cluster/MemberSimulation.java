@@ -260,7 +260,7 @@ final class MemberSimulation {
     private void useFifoTopic(String topic, SimulatedLeader leader) {
         SimulatedMember member = requireNonNull(members.get(leader.name));
         if (random.nextBoolean()) {
-            var unused = member.send(topic);
+            var _ = member.send(topic);
             return;
         }
         member.create(topic, random.nextInt(4) == 0 ? Source.OPERATOR : Source.BROADCAST, plan -> {

@@ -336,7 +336,7 @@ final class OutageApplication {
                 consumer.coordinator = simulation.coordinator();
                 CompletableFuture<R> response = request.apply(consumer).copy();
                 world.after(REQUEST_TIMEOUT_MILLIS, () -> response.cancel(false));
-                var unused = response.whenComplete((result, failure) -> afterIfRunning(0, () -> {
+                var _ = response.whenComplete((result, failure) -> afterIfRunning(0, () -> {
                     if (failure == null) {
                         onResponse.accept(result);
                     } else if (response.isCancelled()) {

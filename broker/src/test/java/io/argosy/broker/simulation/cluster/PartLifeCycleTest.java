@@ -652,7 +652,7 @@ final class PartLifeCycleTest {
             world.delayedPercent = 4;
             for (int tick = 0; tick < 500; tick++) {
                 if (world.random.nextInt(10) == 0) {
-                    var unused = operate(world.pick(GROUPS));
+                    var _ = operate(world.pick(GROUPS));
                 }
                 world.run(1);
             }

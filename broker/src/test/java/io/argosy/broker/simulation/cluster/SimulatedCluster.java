@@ -448,7 +448,7 @@ final class SimulatedCluster {
                     () -> reach(address, target)
                             .ifPresentOrElse(
                                     leader -> {
-                                        var unused = handler.apply(leader)
+                                        var _ = handler.apply(leader)
                                                 .whenComplete((result, failure) -> after(delayMillis(), () -> {
                                                     if (!running.contains(caller)) {
                                                         return;

@@ -66,7 +66,7 @@ final class SimulatedMember {
         var surveyor = leader.cluster.topicSurveyor();
         change.claim(leader.replica.topics.topic(name)).ifPresent(copy -> {
             var claim = surveyor.claim(name, copy);
-            var unused = surveyor.survey(name, leader.cluster.immovableTopics().hostOf(name))
+            var _ = surveyor.survey(name, leader.cluster.immovableTopics().hostOf(name))
                     .thenAccept(others -> leader.loop.execute(() -> {
                         TopicPlan plan = TopicRules.plan(
                                 change, leader.replica.topics.topic(name), others, () -> leader.replica.features);

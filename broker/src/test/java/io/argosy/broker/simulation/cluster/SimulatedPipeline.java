@@ -83,7 +83,7 @@ final class SimulatedPipeline {
                         reply -> {
                             consumer.coordinator = leader;
                             consumer.forgetMembership();
-                            var unused = consumer.joinAndSync()
+                            var _ = consumer.joinAndSync()
                                     .whenComplete((result, failure) ->
                                             reply.complete(failure == null ? Status.DONE : Status.PENDING));
                         },
@@ -225,7 +225,7 @@ final class SimulatedPipeline {
                 return;
             }
             producer.lostResponsePercent = world.delayedPercent;
-            var unused = request.send()
+            var _ = request.send()
                     .orElseGet(() -> CompletableFuture.completedFuture(Status.PENDING))
                     .whenComplete((status, removal) -> world.after(0, () -> {
                         simulation.trace(() -> producer.claim + " gets " + (removal == null ? status : removal));

@@ -81,7 +81,7 @@ final class SimulatedProducer {
                 .putShort(RecordBatch.ATTRIBUTES_POSITION, (short) RecordBatch.TRANSACTIONAL_FLAG));
         return this.<RecordBatchPublisher.Result>request(
                 reply -> {
-                    var unused = to.publisher
+                    var _ = to.publisher
                             .joinTransaction(CALLER, claim, newProtocol)
                             .thenAccept(joined -> to.loop.execute(() -> {
                                 if (joined == Status.DONE) {
@@ -158,7 +158,7 @@ final class SimulatedProducer {
                 reply.notLeader();
             }
         });
-        var unused = reply.future.whenComplete((result, failure) -> world.after(0, () -> {
+        var _ = reply.future.whenComplete((result, failure) -> world.after(0, () -> {
             if (failure instanceof GroupError) {
                 status.completeExceptionally(failure);
             } else if (failure instanceof BrokerError error) {

@@ -336,7 +336,7 @@ final class TransactionBranchesTest {
     @Test
     void brokerGroupAndItsReplacementCauseNoFatalErrorForTheirTopic() {
         world.restore(participant, Restore.HAND_OVER, participant.lastIndex());
-        var unused = coordinator.cluster.survey();
+        var _ = coordinator.cluster.survey();
         world.run(1000);
         assertThat(coordinator.cluster.view().peers()).hasSize(3).allMatch(peer -> peer.responsive());
 

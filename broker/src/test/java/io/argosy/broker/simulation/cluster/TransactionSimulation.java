@@ -312,7 +312,7 @@ final class TransactionSimulation {
         leader.routes = leader.routes.stream()
                 .filter(route -> !route.name().equals(name))
                 .toList();
-        var unused = leader.cluster.forget(name).thenRun(() -> onMoveOrLoss(world.millis()));
+        var _ = leader.cluster.forget(name).thenRun(() -> onMoveOrLoss(world.millis()));
     }
 
     /** Runs {@code argosy txn abort} for each branch of a former coordinator. */
@@ -321,7 +321,7 @@ final class TransactionSimulation {
         for (BranchCommand branch : leader.table().branches().all()) {
             if (participant.isAbortable(branch)) {
                 checker.onOperatorAbort(branch);
-                var unused = participant.abortUnlessCoordinated(branch);
+                var _ = participant.abortUnlessCoordinated(branch);
             }
         }
     }

@@ -215,7 +215,7 @@ final class ReadCommittedReader extends ClientProcess {
                         result -> {
                             // A fetch stream waits for a download on the same replica.
                             if (result.download().isPresent() && number == requestCount) {
-                                var unused = result.download()
+                                var _ = result.download()
                                         .get()
                                         .thenRunAsync(() -> readBatches(session, from, number), session::execute);
                                 return;

@@ -66,7 +66,7 @@ final class HistoryJobs {
     private record HastyStore(OffloadStore store) implements OffloadStore {
         @Override
         public CompletableFuture<Void> upload(HistoryFileName name) {
-            var unused = store.upload(name);
+            var _ = store.upload(name);
             return CompletableFuture.completedFuture(null);
         }
 
@@ -107,8 +107,7 @@ final class HistoryJobs {
             return;
         }
         running = true;
-        var unused = steps.start(
-                        () -> !primary.isFenced(), () -> drop(manifest().filesIn(HistoryFile.State.STAGED)))
+        var _ = steps.start(() -> !primary.isFenced(), () -> drop(manifest().filesIn(HistoryFile.State.STAGED)))
                 .thenCompose(done ->
                         DownloadRetry.of(() -> steps.runAfter(0, () -> runJob(rewrites)), primary::execute))
                 .thenRun(afterCommit)

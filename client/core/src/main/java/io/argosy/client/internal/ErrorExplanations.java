@@ -95,6 +95,7 @@ final class ErrorExplanations {
         return text.contains("timed out") ? "timed out" : text;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static @Nullable Throwable nextCause(Throwable cause) {
         return cause.getCause() == cause ? null : cause.getCause();
     }

@@ -257,7 +257,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 }
                 readPaused = false;
             }
-            var unused = responseBudget().reserveAsync(ClientListenerFactory.REQUEST_BYTES_MAX, this::readNext);
+            var _ = responseBudget().reserveAsync(ClientListenerFactory.REQUEST_BYTES_MAX, this::readNext);
         }
 
         private void readNext() {

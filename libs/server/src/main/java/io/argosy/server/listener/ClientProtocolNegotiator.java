@@ -92,7 +92,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
         @Override
         public void disconnect() {
-            var unused = channel.close();
+            var _ = channel.close();
         }
     }
 
@@ -121,9 +121,9 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             var unusedTimer =
                     channel.executor().schedule(connections::countCompletedLimitCheck, 0, TimeUnit.NANOSECONDS);
             if (rejectionReason.isEmpty()) {
-                var unused = channel.channel().closeFuture().addListener(over -> connections.onConnectionClosed(come));
+                var _ = channel.channel().closeFuture().addListener(over -> connections.onConnectionClosed(come));
             } else if (connections.tryKeepOpenToSendRejection(channel.channel().remoteAddress())) {
-                var unused = channel.channel().closeFuture().addListener(over -> connections.onRejectionSent());
+                var _ = channel.channel().closeFuture().addListener(over -> connections.onRejectionSent());
                 closeLater(channel);
             } else {
                 come.disconnect();
@@ -136,7 +136,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             if (!addresses.tryOpen(from)) {
                 return Optional.of(addresses.rejectionReason());
             }
-            var unused = channel.closeFuture().addListener(over -> addresses.onConnectionClosed(from));
+            var _ = channel.closeFuture().addListener(over -> addresses.onConnectionClosed(from));
             return limits.connections().tryOpen(tracked)
                     ? Optional.empty()
                     : Optional.of(limits.connections().rejectionReason());
@@ -180,6 +180,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
          * Switches the connection to the non-gRPC protocol: removes gRPC's Netty handlers, which
          * would wait for HTTP/2, and installs that protocol's handler.
          */
+        @SuppressWarnings("ReferenceEquality")
         private ClientConnection switchToNonGrpc(ChannelHandlerContext channel, Optional<String> reason) {
             ChannelPipeline pipeline = channel.pipeline();
             while (pipeline.last() != channel.handler()) {
@@ -193,7 +194,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                 tracked.nonGrpcHandler = handler;
             }
             pipeline.addLast(handler, new GrpcServerAdapter(handler));
-            var unused = channel.channel().closeFuture().addListener(over -> connection.close());
+            var _ = channel.channel().closeFuture().addListener(over -> connection.close());
             return connection;
         }
 
@@ -219,7 +220,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                     ClientConnection connection = switchToNonGrpc(channel, Optional.empty());
                     SslHandler tls = serverTls.context().newHandler(channel.alloc());
                     channel.pipeline().addAfter(channel.name(), null, tls);
-                    var unused = tls.handshakeFuture().addListener(done -> {
+                    var _ = tls.handshakeFuture().addListener(done -> {
                         if (done.isSuccess()) {
                             SSLSession session = tls.engine().getSession();
                             String certificateUser =

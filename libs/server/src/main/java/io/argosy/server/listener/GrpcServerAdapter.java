@@ -26,12 +26,12 @@ final class GrpcServerAdapter extends ChannelOutboundHandlerAdapter {
         if (!channel.channel().parent().isOpen()) {
             handler.closeGracefully();
         }
-        var unused = promise.setSuccess();
+        var _ = promise.setSuccess();
     }
 
     @Override
     public void close(ChannelHandlerContext channel, ChannelPromise promise) {
-        var unused = channel.channel().closeFuture().addListener(closed -> promise.trySuccess());
+        var _ = channel.channel().closeFuture().addListener(closed -> promise.trySuccess());
         handler.closeGracefully();
     }
 }

@@ -66,7 +66,7 @@ final class NonGrpcProtocolSelector extends ByteToMessageDecoder implements NonG
     }
 
     private void closeNow() {
-        var unused = requireNonNull(context).close();
+        var _ = requireNonNull(context).close();
     }
 
     @Override

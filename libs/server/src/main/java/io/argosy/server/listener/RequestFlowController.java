@@ -153,7 +153,7 @@ final class RequestFlowController implements Http2LocalFlowController {
      */
     void limitMessageSizeAndLifetime(Duration lifetime) {
         newestStream().setProperty(streamStateKey, SIZE_LIMITED_STREAM_TAG);
-        var unused = startAbortTimer(newestStream(), lifetime);
+        var _ = startAbortTimer(newestStream(), lifetime);
     }
 
     /** Counts the partly received messages of the call that is starting against the given user's memory limit. */
@@ -192,6 +192,7 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     /** Aborts a call with an HTTP/2 stream error, so that its handler is notified. Can be called on any thread. */
+    @SuppressWarnings("ReferenceEquality")
     private void abort(Http2Stream stream, String reason) {
         ChannelHandlerContext current = context();
         current.executor().execute(() -> {
@@ -206,7 +207,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         ChannelHandlerContext current = context();
         current.executor().execute(() -> {
             if (connection.stream(stream) != null) {
-                var unused = handler.resetStream(current, stream, Http2Error.CANCEL.code(), current.newPromise());
+                var _ = handler.resetStream(current, stream, Http2Error.CANCEL.code(), current.newPromise());
                 current.flush();
             }
         });
@@ -325,6 +326,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void admitRequest(Http2Stream stream, PartialRequest arriving, int sizeBytes) {
         ChannelHandlerContext current = context();
         if (!current.executor().inEventLoop()) {

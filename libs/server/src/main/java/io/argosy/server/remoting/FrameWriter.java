@@ -100,7 +100,7 @@ final class FrameWriter {
             buffer.writeBytes(pending.frame.encodePrefixAndHeader());
             append(pending.frame.body(), buffer);
         }
-        var unused = channel.write(buffer).addListener(done -> onWritten.forEach(Runnable::run));
+        var _ = channel.write(buffer).addListener(done -> onWritten.forEach(Runnable::run));
         return next;
     }
 

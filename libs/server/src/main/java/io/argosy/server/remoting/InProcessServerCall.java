@@ -62,7 +62,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
                 : Context.ROOT.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS, timer);
         deadlineContext = context;
         context.run(() -> handler = method.getServerCallHandler().startCall(this, headers));
-        context.addListener(unused -> cancel(Status.DEADLINE_EXCEEDED), DIRECT_EXECUTOR);
+        context.addListener(_ -> cancel(Status.DEADLINE_EXCEEDED), DIRECT_EXECUTOR);
     }
 
     /** Passes a request message to the handler. */

@@ -177,7 +177,7 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
     }
 
     public void schedule(long nanos, Runnable action) {
-        var unused = scheduleCancellable(nanos, action);
+        var _ = scheduleCancellable(nanos, action);
     }
 
     public Future<?> scheduleCancellable(long nanos, Runnable action) {
@@ -590,7 +590,7 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
     /** Closes the connection immediately. The client reconnects, or uses another server. */
     void closeImmediately() {
         flushPending();
-        var unused = context().close();
+        var _ = context().close();
     }
 
     @Override
@@ -628,7 +628,7 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
             if (inFlightRequests.get() == 0) {
                 setLinger(-1); // Close without a TCP reset, which could discard the last responses.
             }
-            var unused = context().close();
+            var _ = context().close();
         }
     }
 

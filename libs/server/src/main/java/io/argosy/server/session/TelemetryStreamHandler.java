@@ -566,29 +566,28 @@ public final class TelemetryStreamHandler
             namespace = RequestNamespaceResolver.namespace(told, headers.namespace());
             isolatedNamespace = named.isolatedNamespace();
             Outcome outcome = settingsNegotiator.negotiate(sent, headers);
-            if (outcome instanceof Outcome.Accepted accepted) {
-                TelemetryCommand answered = TelemetryCommand.newBuilder()
-                        .setStatus(Statuses.OK)
-                        .setSettings(withOriginalResourceNames(told, accepted.settings()))
-                        .build();
-                AccessClaim said = AccessClaim.of(sent);
-                Optional<io.argosy.proto.v2.Status> problem = authorizer
-                        .authorizationError(headers, connection, said)
-                        .or(() -> authorizer.connectionAuthorizationError(headers, connection));
-                if (problem.isPresent()) {
-                    reject(problem.get(), sent.getClientType(), answered);
-                } else if (tryReserveMemory(said)) {
-                    admitClient(said, sent, answered);
+            switch (outcome) {
+                case Outcome.Accepted accepted -> {
+                    TelemetryCommand answered = TelemetryCommand.newBuilder()
+                            .setStatus(Statuses.OK)
+                            .setSettings(withOriginalResourceNames(told, accepted.settings()))
+                            .build();
+                    AccessClaim said = AccessClaim.of(sent);
+                    Optional<io.argosy.proto.v2.Status> problem = authorizer
+                            .authorizationError(headers, connection, said)
+                            .or(() -> authorizer.connectionAuthorizationError(headers, connection));
+                    if (problem.isPresent()) {
+                        reject(problem.get(), sent.getClientType(), answered);
+                    } else if (tryReserveMemory(said)) {
+                        admitClient(said, sent, answered);
+                    }
                 }
-            } else if (outcome instanceof Outcome.Rejected wrong) {
-                reject(wrong.status());
-            } else if (outcome instanceof Outcome.Unsupported unsupported) {
-                connection.markLiteConsumer(headers.clientId());
-                write(unsupported.response());
-            } else if (outcome instanceof Outcome.Malformed malformed) {
-                close(Status.INVALID_ARGUMENT.withDescription(malformed.reason()));
-            } else {
-                throw new AssertionError(outcome);
+                case Outcome.Rejected wrong -> reject(wrong.status());
+                case Outcome.Unsupported unsupported -> {
+                    connection.markLiteConsumer(headers.clientId());
+                    write(unsupported.response());
+                }
+                case Outcome.Malformed malformed -> close(Status.INVALID_ARGUMENT.withDescription(malformed.reason()));
             }
         }
 

@@ -84,7 +84,7 @@ final class ClientListenerFactoryTest {
                 .usePlaintext()
                 .build();
         try {
-            var unused = ClusterGrpc.newFutureStub(client).describeCluster(DescribeClusterRequest.getDefaultInstance());
+            var _ = ClusterGrpc.newFutureStub(client).describeCluster(DescribeClusterRequest.getDefaultInstance());
             entered.get(60, TimeUnit.SECONDS);
 
             assertThat(queryBrokerGroupName(PeerEndpoints.channelBuilder(

@@ -56,7 +56,7 @@ final class ClientProtocolNegotiatorTest {
 
         @Override
         public void closeGracefully() {
-            var unused = context.join().close();
+            var _ = context.join().close();
         }
     }
 }

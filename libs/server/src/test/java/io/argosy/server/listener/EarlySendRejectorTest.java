@@ -97,7 +97,7 @@ final class EarlySendRejectorTest {
     void connectionOfAForwardingServerIsExempt() {
         Metadata forwarded = new Metadata();
         forwarded.put(ClientHeaders.FORWARDED, "true");
-        var unused = client.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forwarded))
+        var _ = client.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forwarded))
                 .heartbeat(HeartbeatRequest.getDefaultInstance());
 
         assertThat(send(client, 1).getCode()).isEqualTo(Code.OK);

@@ -65,7 +65,7 @@ final class FrameWriterTest {
 
     @Test
     void framesForAClosedConnectionCountAsWritten() {
-        var unused = channel.close();
+        var _ = channel.close();
 
         write(1, 10);
         channel.runPendingTasks();

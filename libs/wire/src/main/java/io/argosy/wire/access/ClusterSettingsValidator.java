@@ -77,7 +77,7 @@ public final class ClusterSettingsValidator {
             return Optional.of("the storage limit of a namespace must be 1B to 1024TiB");
         }
         try {
-            var unused = DelayLevels.ofSetting(settings.getDelayLevels());
+            var _ = DelayLevels.ofSetting(settings.getDelayLevels());
         } catch (IllegalArgumentException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }

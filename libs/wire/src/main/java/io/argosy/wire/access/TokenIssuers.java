@@ -130,7 +130,7 @@ public final class TokenIssuers {
                     + " needs an audience, so that tokens for other applications are rejected");
         }
         try {
-            var unused = new IssuerEndpoints(issuer.getUrl(), issuer.getCaCertificates(), Map.of());
+            var _ = new IssuerEndpoints(issuer.getUrl(), issuer.getCaCertificates(), Map.of());
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(String.valueOf(e.getMessage()));

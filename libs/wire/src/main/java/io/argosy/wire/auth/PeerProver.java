@@ -109,7 +109,7 @@ public final class PeerProver {
         }
         open.forEach((channel, scope) -> {
             // If the connection breaks meanwhile, its next call authenticates again.
-            var unused = authenticate(channel, scope);
+            var _ = authenticate(channel, scope);
         });
     }
 

@@ -46,6 +46,6 @@ public final class AlignedTasks {
             }
         };
         long delayNanos = periodNanos - (nowNanos - originNanos) % periodNanos;
-        var unused = executor.scheduleAtFixedRate(spaced, delayNanos, periodNanos, TimeUnit.NANOSECONDS);
+        var _ = executor.scheduleAtFixedRate(spaced, delayNanos, periodNanos, TimeUnit.NANOSECONDS);
     }
 }

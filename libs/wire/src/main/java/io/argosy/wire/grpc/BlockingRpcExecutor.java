@@ -77,7 +77,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
                     "not for streams: " + call.getMethodDescriptor().getFullMethodName());
         }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-            /**
+            /*
              * Runs the call's handler on the thread pool instead of the network thread. gRPC invokes a unary handler
              * from this callback, once the request is complete.
              */

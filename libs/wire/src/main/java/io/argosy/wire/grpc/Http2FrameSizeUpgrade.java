@@ -91,7 +91,7 @@ public final class Http2FrameSizeUpgrade {
         if (context != null) {
             http2.setCumulator(new AdaptiveCumulator(ZERO_COPY_READ_BYTES_MIN));
             // gRPC has no option for the frame size, but HTTP/2 allows a further SETTINGS frame at any time.
-            var unused = http2.encoder()
+            var _ = http2.encoder()
                     .writeSettings(context, new Http2Settings().maxFrameSize(FRAME_BYTES), context.newPromise());
             context.flush();
         }

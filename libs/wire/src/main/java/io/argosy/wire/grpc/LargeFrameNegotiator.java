@@ -48,7 +48,7 @@ public final class LargeFrameNegotiator implements ProtocolNegotiator {
         http2.connection().addListener(new Http2ConnectionAdapter() {
             private boolean announced;
 
-            /** The first call is the earliest access to the established connection. */
+            // The first call is the earliest access to the established connection.
             @Override
             public void onStreamActive(Http2Stream stream) {
                 if (!announced) {

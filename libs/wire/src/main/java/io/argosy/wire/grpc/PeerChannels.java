@@ -159,7 +159,7 @@ public final class PeerChannels implements AutoCloseable {
             if (existing != null) {
                 return existing;
             }
-            var unused = authenticator.apply(channel).whenComplete((done, failure) -> {
+            var _ = authenticator.apply(channel).whenComplete((done, failure) -> {
                 if (failure == null) {
                     result.complete(ClientInterceptors.intercept(channel, this));
                 } else {

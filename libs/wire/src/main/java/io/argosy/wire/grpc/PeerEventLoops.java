@@ -44,7 +44,7 @@ public final class PeerEventLoops {
             EventLoopGroup loop = acquire();
             return loop.register(connection).addListener(registration -> {
                 if (registration.isSuccess()) {
-                    var unused = connection.closeFuture().addListener(closed -> release(loop));
+                    var _ = connection.closeFuture().addListener(closed -> release(loop));
                 } else {
                     release(loop);
                 }

@@ -166,7 +166,7 @@ public final class UnderscoreHostChannels {
             Status taken = listener.onResult2(
                     ResolutionResult.newBuilder().setAddressesOrError(addresses).build());
             if (!addresses.hasValue() || !taken.isOk()) {
-                var unused = context.schedule(
+                var _ = context.schedule(
                         this::resolve, RETRY_SECONDS, TimeUnit.SECONDS, args.getScheduledExecutorService());
             }
         }

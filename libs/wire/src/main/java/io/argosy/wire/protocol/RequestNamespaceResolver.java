@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Adds the client's namespace to the topic and consumer group names in a request, so that handlers do not deal with
  * namespaces. The messages in a request are not rewritten, because they are stored as sent.
  */
+@SuppressWarnings("ReferenceEquality") // An unchanged message is recognized by identity.
 public final class RequestNamespaceResolver {
 
     private static final int MESSAGES_FIELD = 1;

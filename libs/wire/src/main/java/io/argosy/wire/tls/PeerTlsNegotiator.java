@@ -160,7 +160,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
                     channel, serverTls(new BulkDecryptTlsContext(now)).newHandler(grpcHandler));
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             SocketAddress address = channel.channel().remoteAddress();
-            var unused = tls.handshakeFuture().addListener(handshake -> {
+            var _ = tls.handshakeFuture().addListener(handshake -> {
                 if (!handshake.isSuccess()) {
                     rejectionListener.accept(address, describeFailure(handshake.cause()));
                 } else if (usesClusterSecretCertificate.test(tls.engine().getSession())) {

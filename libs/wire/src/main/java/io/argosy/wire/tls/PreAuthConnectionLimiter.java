@@ -72,7 +72,7 @@ final class PreAuthConnectionLimiter {
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
             connection = Optional.of(context);
-            var unused = context.channel().closeFuture().addListener(over -> remove(this));
+            var _ = context.channel().closeFuture().addListener(over -> remove(this));
             timeoutTask =
                     Optional.of(context.executor().schedule(this::disconnect, AUTH_TIMEOUT_SECONDS, TimeUnit.SECONDS));
             add(this);
@@ -141,7 +141,7 @@ final class PreAuthConnectionLimiter {
          */
         void disconnect() {
             connection.ifPresent(context -> {
-                var unused = context.isRemoved() ? context.channel().close() : context.close();
+                var _ = context.isRemoved() ? context.channel().close() : context.close();
             });
         }
     }

@@ -66,7 +66,7 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
                 .writeInt(stream)
                 .writeBytes(payload);
         payload.release();
-        var unused = context.writeAndFlush(frame);
+        var _ = context.writeAndFlush(frame);
     }
 
     private static void writeHeader(ByteBuf out, String name, String value) {

@@ -69,9 +69,9 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
     /** Closes a rejected connection after a short delay. */
     protected static void closeLater(ChannelHandlerContext channel) {
         Runnable end = () -> {
-            var unused = channel.channel().close();
+            var _ = channel.channel().close();
         };
-        var unused = channel.executor().schedule(end, LINGER_SECONDS, TimeUnit.SECONDS);
+        var _ = channel.executor().schedule(end, LINGER_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override

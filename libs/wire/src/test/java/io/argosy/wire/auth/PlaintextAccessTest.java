@@ -182,7 +182,7 @@ class PlaintextAccessTest {
     }
 
     private static void finish(ManagedChannel channel, ByteString proof) {
-        var unused = PeerAuthGrpc.newBlockingStub(channel)
+        var _ = PeerAuthGrpc.newBlockingStub(channel)
                 .finish(AuthFinishRequest.newBuilder().setClientProof(proof).build());
     }
 

@@ -96,7 +96,7 @@ class PeerChannelsTest {
         channels.close();
         servers.forEach(Server::shutdownNow);
         NameResolverRegistry.getDefaultRegistry().deregister(resolver);
-        var unused = timers.shutdownGracefully();
+        var _ = timers.shutdownGracefully();
     }
 
     @Test

@@ -88,7 +88,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         if (!admin.hasClusterSecret()) {
             connection.printNote(NOT_READY_NOTICE);
         }
-        var unused = new ChangeBackup(Action.HAND_OVER).apply(admin, fanOut);
+        var _ = new ChangeBackup(Action.HAND_OVER).apply(admin, fanOut);
         if (fanOut.exitCode() != 0) {
             throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT_STEP_HINT);
         }

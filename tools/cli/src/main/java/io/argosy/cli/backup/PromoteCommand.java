@@ -135,7 +135,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         connection.setDefaultTimeout(STEP_TIMEOUT);
         try (AdminClient admin = connection.openAdminClient();
                 AdminClient probe = connection.openAdminClient(RestoringGroup.REPLICA_TIMEOUT)) {
-            var unused = admin.secret();
+            var _ = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
             Map<String, String> markOfGroup = handOverMarksByGroup(groups);
             connection.printNote(

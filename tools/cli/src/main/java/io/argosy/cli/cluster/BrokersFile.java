@@ -100,7 +100,7 @@ final class BrokersFile {
         Path aside = Files.createTempFile(real.getParent(), "plan", ".yaml");
         try {
             Files.copy(real, aside, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
-            var unused = new BrokersFile(Files.writeString(aside, edited));
+            var _ = new BrokersFile(Files.writeString(aside, edited));
             Files.move(aside, real, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(aside);

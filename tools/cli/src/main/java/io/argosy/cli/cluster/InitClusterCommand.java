@@ -203,7 +203,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                 !configDirectory.isAbsolute() || !dataDirectory.isAbsolute(),
                 "--config-dir and --data-dir must be absolute paths");
         try {
-            var unused = BrokerConfigFile.read(
+            var _ = BrokerConfigFile.read(
                     Optional.empty(),
                     Map.of(
                             "ARGOSY_GROUP", group,

@@ -82,9 +82,10 @@ final class InitGroupsOptions {
         List<String> zoneOf = zones.isEmpty() ? Collections.nCopies(hosts.size(), "") : zones;
         List<HostPort> free = new ArrayList<>(hosts);
         List<String> taken = new ArrayList<>();
-        Comparator<HostPort> byZone = Comparator.comparing(host -> frequency(taken, zoneOf.get(hosts.indexOf(host))));
+        Comparator<HostPort> byZone =
+                Comparator.comparingInt(host -> frequency(taken, zoneOf.get(hosts.indexOf(host))));
         while (!free.isEmpty() && taken.size() < REPLICAS) {
-            HostPort next = Collections.min(free, byZone.thenComparing(host -> frequency(used, host.host())));
+            HostPort next = Collections.min(free, byZone.thenComparingInt(host -> frequency(used, host.host())));
             free.remove(next);
             used.add(next.host());
             taken.add(zoneOf.get(hosts.indexOf(next)));

@@ -155,42 +155,49 @@ public final class InspectRaftLogCommand extends ParentCommand {
 
         private void print(Path segment, SegmentDump.DumpItem item) {
             ObjectNode body = JsonDocuments.newObject().put("position", item.position());
-            if (item instanceof SegmentDump.FileHeader head) {
-                body.put("item", "segment")
-                        .put("file", segment.toString())
-                        .put("firstIndex", head.firstIndex())
-                        .put("prevTerm", head.prevTerm());
-                printItem(body, segment + ": first index " + head.firstIndex() + ", term before " + head.prevTerm());
-            } else if (item instanceof SegmentDump.RecordHead) {
-                return; // Not printed: how entries are batched on disk does not matter to the user.
-            } else if (item instanceof SegmentDump.Truncation cut) {
-                body.put("item", "truncation").put("fromIndex", cut.fromIndex());
-                printItem(
-                        body,
-                        positionPrefix(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");
-            } else if (item instanceof SegmentDump.CorruptData bad) {
-                if (bad.position() == 0
-                        && !SEGMENT_NAME.matcher(segment.toString()).find()) {
-                    throw CommandFailure.usage(
-                            segment + " is not a segment file; specify a *.log file of the Raft log, or its directory");
+            switch (item) {
+                case SegmentDump.FileHeader head -> {
+                    body.put("item", "segment")
+                            .put("file", segment.toString())
+                            .put("firstIndex", head.firstIndex())
+                            .put("prevTerm", head.prevTerm());
+                    printItem(
+                            body, segment + ": first index " + head.firstIndex() + ", term before " + head.prevTerm());
                 }
-                corruptionFound = true;
-                body.put("item", "damage").put("detail", bad.detail());
-                printItem(body, "!!" + positionPrefix(item) + "CORRUPTION: " + bad.detail());
-            } else if (item instanceof SegmentDump.TrailingData) {
-                body.put("item", "rest");
-                printItem(
-                        body,
-                        positionPrefix(item)
-                                + "no valid record from here on: a torn write, or old contents of a reused file");
-            } else if (item instanceof SegmentDump.IntactEntry found) {
-                LogEntry entry = found.entry();
-                lastIndex = Math.max(lastIndex, entry.index());
-                if (entry.index() >= fromIndex && entry.index() <= toIndex) {
-                    printEntry(body, entry, item);
+                case SegmentDump.RecordHead _ -> {
+                    return; // Not printed: how entries are batched on disk does not matter to the user.
                 }
-            } else {
-                throw new AssertionError(item);
+                case SegmentDump.Truncation cut -> {
+                    body.put("item", "truncation").put("fromIndex", cut.fromIndex());
+                    printItem(
+                            body,
+                            positionPrefix(item) + "truncated: entries from " + cut.fromIndex()
+                                    + " onward are discarded");
+                }
+                case SegmentDump.CorruptData bad -> {
+                    if (bad.position() == 0
+                            && !SEGMENT_NAME.matcher(segment.toString()).find()) {
+                        throw CommandFailure.usage(segment
+                                + " is not a segment file; specify a *.log file of the Raft log, or its directory");
+                    }
+                    corruptionFound = true;
+                    body.put("item", "damage").put("detail", bad.detail());
+                    printItem(body, "!!" + positionPrefix(item) + "CORRUPTION: " + bad.detail());
+                }
+                case SegmentDump.TrailingData _ -> {
+                    body.put("item", "rest");
+                    printItem(
+                            body,
+                            positionPrefix(item)
+                                    + "no valid record from here on: a torn write, or old contents of a reused file");
+                }
+                case SegmentDump.IntactEntry found -> {
+                    LogEntry entry = found.entry();
+                    lastIndex = Math.max(lastIndex, entry.index());
+                    if (entry.index() >= fromIndex && entry.index() <= toIndex) {
+                        printEntry(body, entry, item);
+                    }
+                }
             }
         }
 

@@ -35,7 +35,7 @@ public final class ReplicaCommand extends ParentCommand {
     /** A start recovers the log, and a stop flushes the state. */
     private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(2);
 
-    private abstract static class MachinesCommand extends ClusterClientCommand implements Callable<Integer> {
+    abstract static class MachinesCommand extends ClusterClientCommand implements Callable<Integer> {
 
         @Option(
                 names = "--machines",
@@ -45,7 +45,7 @@ public final class ReplicaCommand extends ParentCommand {
         private List<String> addresses = new ArrayList<>();
 
         final List<MachineClient> machines(AdminClient admin) {
-            var unused = admin.secret();
+            var _ = admin.secret();
             return (addresses.isEmpty() ? List.of("127.0.0.1") : addresses)
                     .stream()
                             .distinct()
@@ -79,7 +79,7 @@ public final class ReplicaCommand extends ParentCommand {
     }
 
     /** Checks the change on all machines, and then makes it on one machine after the other. */
-    private abstract static class Change extends MachinesCommand {
+    abstract static class Change extends MachinesCommand {
 
         @Parameters(paramLabel = "BROKER_GROUP", arity = "0..*", description = "Broker groups of the replicas")
         List<String> brokerGroups = new ArrayList<>();

@@ -70,7 +70,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
 
     @Override
     protected void validateArgs() {
-        long unused = bytesPerSecond();
+        var _ = bytesPerSecond();
     }
 
     @Override

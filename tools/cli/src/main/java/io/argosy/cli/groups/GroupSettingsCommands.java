@@ -37,7 +37,7 @@ final class GroupSettingsCommands {
     private GroupSettingsCommands() {}
 
     /** The base class of commands that change the settings of one consumer group and print the result. */
-    private abstract static class Configure extends ClusterChangeCommand {
+    abstract static class Configure extends ClusterChangeCommand {
 
         @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
         String name = "";

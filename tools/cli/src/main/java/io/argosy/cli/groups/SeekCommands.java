@@ -58,7 +58,7 @@ final class SeekCommands {
     }
 
     /** The base class of commands that reset the offsets of one consumer group in one topic. */
-    private abstract static class OffsetResetCommand extends ClusterChangeCommand {
+    abstract static class OffsetResetCommand extends ClusterChangeCommand {
 
         @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
         private String group = "";

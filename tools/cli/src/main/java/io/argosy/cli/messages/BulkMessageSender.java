@@ -97,7 +97,7 @@ final class BulkMessageSender {
                 sentCount = ordinal;
                 lastProcessedLineNumber = line.lastLineNumber();
                 CompletableFuture<SendReceipt> outcome = send(producer, messages, line);
-                var unused = outcome.whenComplete((receipt, failure) -> {
+                var _ = outcome.whenComplete((receipt, failure) -> {
                     if (failure == null) {
                         if (receipt.isDuplicate()) {
                             firstDuplicateLine.accumulate(line.number());

@@ -219,7 +219,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         // receive would
         // wait for its creation forever. Any other topic exists, and the broker group of its first queue may be down.
         if (brokerGroups == 1 || ResourceNames.isDlqTopic(Namespaces.join(namespace, topic))) {
-            long unused = client.request(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
+            long _ = client.request(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
         }
         Duration await = brokerGroups > 1 && pollTimeout().compareTo(MULTI_GROUP_POLL_TIMEOUT) > 0
                 ? MULTI_GROUP_POLL_TIMEOUT

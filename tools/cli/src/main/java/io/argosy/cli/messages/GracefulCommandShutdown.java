@@ -40,7 +40,7 @@ final class GracefulCommandShutdown implements AutoCloseable {
             synchronized (this) {
                 inBlockingCall = false;
                 // Clear the interrupt flag, because the cleanup that follows also makes blocking calls.
-                boolean unused = Thread.interrupted();
+                var _ = Thread.interrupted();
             }
         }
     }
@@ -54,7 +54,7 @@ final class GracefulCommandShutdown implements AutoCloseable {
             }
         }
         try {
-            boolean unused = finished.await(GRACE_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = finished.await(GRACE_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -33,7 +33,7 @@ final class MessageLeaseRenewer implements AutoCloseable {
     MessageLeaseRenewer(SimpleConsumer consumer) {
         this.consumer = consumer;
         long periodMillis = INVISIBLE_DURATION.toMillis() / 3;
-        var unused = scheduler.scheduleAtFixedRate(this::renew, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
+        var _ = scheduler.scheduleAtFixedRate(this::renew, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
     synchronized void startRenewing(List<ReceivedMessage> messages) {

@@ -317,7 +317,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         CommandFailure.throwUsageErrorIf(
                 id != null && source.text == null, "--id requires -m, because each message needs an ID of its own");
         // Reject invalid options once, and not for every line.
-        var unused = withOptions(() -> Message.builder(topic, new byte[1]));
+        var _ = withOptions(() -> Message.builder(topic, new byte[1]));
         if (source.text != null && !oneWay) {
             return sendOne(source.text);
         }

@@ -118,7 +118,7 @@ final class CutOver {
             List<String> unsupported = pendingOf(record, broker).unsupported();
             CommandFailure.rejectIfPresent(!unsupported.isEmpty(), String.join("\n", unsupported));
         });
-        var unused = openTransactions(record);
+        var _ = openTransactions(record);
     }
 
     private void requireRoomForPendingMessages(CutOverPlanner.Plan plan) {

@@ -220,7 +220,7 @@ final class TargetCluster {
 
     /** Fails if the topic has filled its share of the storage. */
     void requireRoom(TargetTopic topic) {
-        var unused = importMessages(topic, 0, ImportMessagesRequest.newBuilder().setFirstOffset(0));
+        var _ = importMessages(topic, 0, ImportMessagesRequest.newBuilder().setFirstOffset(0));
     }
 
     ReadImportedResponse read(TargetTopic topic, int queueId, long offset, int countMax) {

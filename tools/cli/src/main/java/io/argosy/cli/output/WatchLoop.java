@@ -65,7 +65,7 @@ public final class WatchLoop {
      */
     private void stop() {
         try {
-            boolean unused = printLock.tryLock(1, TimeUnit.SECONDS);
+            var _ = printLock.tryLock(1, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

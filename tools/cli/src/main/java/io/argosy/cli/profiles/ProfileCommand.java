@@ -77,7 +77,7 @@ public final class ProfileCommand extends ParentCommand {
             CommandFailure.throwUsageErrorIf(
                     !options.containsKey("oidc-issuer") || !options.containsKey("oidc-client"),
                     "a login at an identity provider needs both --oidc-issuer and --oidc-client");
-            var unused = connection.savedLogin();
+            var _ = connection.savedLogin();
         }
         options.replaceAll((option, value) ->
                 ConnectionProfile.FILE_OPTIONS.contains(option) ? absolutePath(option, value) : value);
@@ -101,7 +101,7 @@ public final class ProfileCommand extends ParentCommand {
 
     private static void requireCertificates(Path file) {
         try {
-            var unused = PemCodec.parseCertificates(file, PemFiles.readText(file));
+            var _ = PemCodec.parseCertificates(file, PemFiles.readText(file));
         } catch (IOException | GeneralSecurityException e) {
             throw CommandFailure.usage("--tls-ca: " + e.getMessage());
         }

@@ -149,7 +149,7 @@ final class SupportBundleWriter {
         String processDirectory = files.stream()
                 .filter(file -> file.getName().equals(PROCESS_FILE))
                 .findFirst()
-                .map(process -> directoriesByProcess.computeIfAbsent(process.getText(), unused -> directory))
+                .map(process -> directoriesByProcess.computeIfAbsent(process.getText(), _ -> directory))
                 .orElse(directory);
         for (DiagnosticFile file : files) {
             if (FILES_OF_PROCESS.contains(file.getName()) && !processDirectory.equals(directory)) {

@@ -433,7 +433,7 @@ public final class ClusterSettingsEditor {
     private Optional<String> writeAndReturnError(Group group, SettingsTable moved) {
         try {
             // A conflict is harmless: the broker group may have copied the settings already.
-            var unused = write(group, moved, OptionalLong.empty());
+            var _ = write(group, moved, OptionalLong.empty());
             return Optional.empty();
         } catch (CommandFailure e) {
             if (!isRetryable(e)) {

@@ -57,7 +57,7 @@ final class LoopbackLogin implements AutoCloseable {
         try {
             respond(exchange, HttpURLConnection.HTTP_OK, "You can close this tab. The terminal shows the result.");
         } finally {
-            var unused = responses.offer(query); // The first response counts.
+            var _ = responses.offer(query); // The first response counts.
         }
     }
 

@@ -289,7 +289,7 @@ public final class OidcCommand extends ParentCommand {
         @Override
         public void run() {
             ClusterSettings before = ClusterSettingsEditor.read(connection);
-            var unused = requireIndex(before, url);
+            var _ = requireIndex(before, url);
             List<String> users = usersOf(before, url);
             if (!users.isEmpty()) {
                 confirmation.requireConfirmed(

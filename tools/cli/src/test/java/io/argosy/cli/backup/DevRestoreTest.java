@@ -49,7 +49,7 @@ class DevRestoreTest {
         try (DevCluster cluster = TestClusters.start(directory);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build();
-                DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
+                DevBackup _ = cluster.manageBackup(1L << 30, notes::add)) {
             await().until(() -> backupStatus(cluster).hasNonNull("restorableFrom"));
             early = send(producer, "orders", "early-", 5);
             first = timeBetweenRequests();
@@ -82,14 +82,14 @@ class DevRestoreTest {
         try (DevCluster cluster = TestClusters.start(directory, DevPorts::alone);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = uncompressedProducer(client)) {
-            try (DevBackup unused = cluster.manageBackup(0, notes::add)) {
+            try (DevBackup _ = cluster.manageBackup(0, notes::add)) {
                 await().until(() -> !notes.isEmpty());
                 assertThat(notes).singleElement().asString().contains("g1 has no backup", "log is larger");
                 assertThat(directory.resolve("backup")).doesNotExist();
             }
             notes.clear();
 
-            try (DevBackup unused = cluster.manageBackup(16 << 20, notes::add)) {
+            try (DevBackup _ = cluster.manageBackup(16 << 20, notes::add)) {
                 await().until(() -> backupStatus(cluster).hasNonNull("restorableFrom"));
                 assertThat(backupStatus(cluster).get("windowMillis").asLong())
                         .isEqualTo(Duration.ofDays(1).toMillis());
@@ -98,7 +98,7 @@ class DevRestoreTest {
                 assertThat(notes).singleElement().asString().contains("disabled the backup of g1", "--backup-limit");
             }
 
-            try (DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
+            try (DevBackup _ = cluster.manageBackup(1L << 30, notes::add)) {
                 await().during(Duration.ofSeconds(2))
                         .until(() -> backupStatus(cluster).get("state").asText().equals("off"));
                 assertThat(Run.asOperator(cluster, "audit list").out()).containsOnlyOnce("ENABLE");

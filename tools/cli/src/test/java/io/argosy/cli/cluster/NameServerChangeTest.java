@@ -130,7 +130,7 @@ final class NameServerChangeTest {
         var output = new ByteArrayOutputStream();
         var printer = new PrintStream(output, true, StandardCharsets.UTF_8);
 
-        var unused = BrokerMain.launcher(new FileSystemDisk(), InstantSource.system())
+        var _ = BrokerMain.launcher(new FileSystemDisk(), InstantSource.system())
                 .start(List.of(Run.concat(placement, "--config=" + file(G2), "--check")), Map.of(), printer, printer);
         startBroker(G2, placement);
         bootstrap("g2", G2);

@@ -201,7 +201,7 @@ final class MessagingOperationsTest extends ClusterPerClass {
         runOk("topic create steps --type fifo");
         runOk("group create stuck --delays 1s --attempts 1000");
         try (Producer producer = client.producer().build();
-                PushConsumer unused = pushConsumer(client, "stuck", "steps", message -> ConsumeResult.FAILURE)) {
+                PushConsumer _ = pushConsumer(client, "stuck", "steps", message -> ConsumeResult.FAILURE)) {
             producer.send(Message.builder("steps", "poison".getBytes(UTF_8))
                     .messageGroup("order-7")
                     .keys("step-1")
@@ -224,7 +224,7 @@ final class MessagingOperationsTest extends ClusterPerClass {
         runOk("topic create parcels-in-order --type fifo --queues 1");
         runOk("group create blocked --delays 1h --attempts 5");
         runOk("produce parcels-in-order -m poison --message-group parcel-7");
-        try (PushConsumer unused = pushConsumer(client, "blocked", "parcels-in-order", message -> {
+        try (PushConsumer _ = pushConsumer(client, "blocked", "parcels-in-order", message -> {
             throw new IllegalStateException("no weight");
         })) {
             await().atMost(TIMEOUT)
@@ -237,7 +237,7 @@ final class MessagingOperationsTest extends ClusterPerClass {
     @SuppressWarnings("try") // The resource works in the background.
     void rejectedFilterIsShownWithItsReason() throws IOException {
         runOk("topic create offers");
-        try (PushConsumer unused = client.pushConsumer("buyers")
+        try (PushConsumer _ = client.pushConsumer("buyers")
                 .subscribe("offers", Filter.sql("price > 100 region = 'eu'"))
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build()) {
@@ -265,7 +265,7 @@ final class MessagingOperationsTest extends ClusterPerClass {
         Set<String> delivered = ConcurrentHashMap.newKeySet();
         Set<String> rejected = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer().build();
-                PushConsumer unused = pushConsumer(client, "couriers", "parcels", message -> {
+                PushConsumer _ = pushConsumer(client, "couriers", "parcels", message -> {
                     String body = new String(message.body(), UTF_8);
                     if (body.equals("poison") && rejected.add(body)) {
                         return ConsumeResult.FAILURE;

@@ -105,7 +105,7 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
     public static Optional<String> topicToAutoCreate(
             RetryingClusterClient client, String topic, ClusterConnectionConfig cluster) {
         try {
-            long unused = client.request(
+            long _ = client.request(
                     cluster.timeout().dividedBy(2),
                     asked -> TopicBrowser.firstOffset(asked, asked.queues(topic).get(0)));
             return Optional.empty();

@@ -70,8 +70,7 @@ final class IssuerKeys implements AutoCloseable {
             return created;
         });
         thread.execute(this::load);
-        var unused =
-                thread.scheduleWithFixedDelay(this::requestFetch, 0, REFRESH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = thread.scheduleWithFixedDelay(this::requestFetch, 0, REFRESH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns whether the changed settings of this issuer would fetch the keys in the same way. */
@@ -116,7 +115,7 @@ final class IssuerKeys implements AutoCloseable {
 
     /** Like {@link #refresh}, for a caller that does not wait for the result. */
     void requestFetch() {
-        var unused = refresh();
+        var _ = refresh();
     }
 
     private void fetchIfRequested() {
@@ -132,7 +131,7 @@ final class IssuerKeys implements AutoCloseable {
         request.complete(fetch());
         synchronized (this) {
             if (!thread.isShutdown()) {
-                var unused = thread.schedule(this::fetchIfRequested, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = thread.schedule(this::fetchIfRequested, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }

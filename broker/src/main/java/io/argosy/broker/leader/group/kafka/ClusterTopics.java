@@ -58,7 +58,7 @@ record ClusterTopics(
                 .ifPresent(hosts -> checks.add(hosts.confirmAdmission(caller, group, topic)
                         .thenAccept(error ->
                                 error.ifPresent(cause -> rejected.put(topic, String.valueOf(cause.getMessage())))))));
-        var unused = CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
+        var _ = CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
                 .thenRunAsync(
                         () -> {
                             Map<Caller, List<String>> topicsByCaller = new LinkedHashMap<>();

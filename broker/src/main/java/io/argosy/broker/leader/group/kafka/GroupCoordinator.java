@@ -177,7 +177,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         active.forwarder()
                 .ifPresentOrElse(
                         hosts -> {
-                            var unused = hosts.checkAdmission(caller, name, topics)
+                            var _ = hosts.checkAdmission(caller, name, topics)
                                     .thenAccept(error -> active.serve(caller, name, completion, group -> {
                                         if (error.isPresent()) {
                                             throw error.get();
@@ -251,7 +251,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             sync.run();
         } else {
             // An outdated view would withhold the partitions of a new topic, or assign those of a failed host.
-            var unused = others.survey().thenRun(sync);
+            var _ = others.survey().thenRun(sync);
         }
     }
 

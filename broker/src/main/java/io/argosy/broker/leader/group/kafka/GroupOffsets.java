@@ -180,7 +180,7 @@ public record GroupOffsets(
     /** Returns why the caller cannot use a topic of this name, wherever it is hosted. */
     Optional<BrokerError> rejection(Caller caller, Use use, String topic) {
         try {
-            var unused = access.findAuthorizedTopic(caller, use, topic);
+            var _ = access.findAuthorizedTopic(caller, use, topic);
             return Optional.empty();
         } catch (BrokerError error) {
             return Optional.of(error);

@@ -240,7 +240,7 @@ final class HostLink {
             return;
         }
         sentMembers.put(group, members);
-        var unused = send(new Operation(Kind.SET_MEMBERS, NO_CALLER, group, Map.of(), members))
+        var _ = send(new Operation(Kind.SET_MEMBERS, NO_CALLER, group, Map.of(), members))
                 .thenAccept(result -> {
                     if (!result.equals(Result.EMPTY)) {
                         informedHostTerm = 0;
@@ -260,7 +260,7 @@ final class HostLink {
 
     private void sendBatch() {
         List<Pending> batch = takeBatch();
-        var unused = prepareAndForward(batch.stream().map(Pending::operation).toList())
+        var _ = prepareAndForward(batch.stream().map(Pending::operation).toList())
                 .whenComplete((results, failure) -> progress.loop().execute(() -> {
                     onResponse(failure);
                     for (int i = 0; i < batch.size(); i++) {
@@ -275,7 +275,7 @@ final class HostLink {
         if (failure != null) {
             log.debug("cannot forward to another broker group uuid={}", host, failure);
             informedHostTerm = 0;
-            var unused = cluster.survey();
+            var _ = cluster.survey();
         }
     }
 

@@ -70,7 +70,7 @@ final class OffsetCopyWriter {
 
     /** Writes changes that the next refresh of the copy repairs if they are lost. */
     void writeSoon(List<? extends OffsetCopyChange> changes) {
-        var unused = enqueue(changes);
+        var _ = enqueue(changes);
         if (!lingering) {
             lingering = true;
             context.loop().scheduleAt(context.loop().nanoTime() + LINGER_NANOS, () -> {

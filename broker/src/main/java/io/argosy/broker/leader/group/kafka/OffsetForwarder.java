@@ -109,7 +109,7 @@ final class OffsetForwarder {
         local.accept(division.local, own);
         division.add(own.result());
         CompletableFuture<Result> combined = division.forward();
-        var unused = combined.thenAccept(result ->
+        var _ = combined.thenAccept(result ->
                 result.conflict().ifPresent(conflict -> progress.loop().execute(onConflict)));
         complete(combined, completion, Result::errors);
     }
@@ -200,7 +200,7 @@ final class OffsetForwarder {
 
     private static <R> void complete(
             CompletableFuture<Result> combined, GroupCompletion<R> completion, Function<Result, R> convert) {
-        var unused = combined.thenAccept(result -> {
+        var _ = combined.thenAccept(result -> {
             if (result.conflict().isPresent()) {
                 completion.reject(
                         new GroupError(Reason.UNKNOWN_MEMBER, result.conflict().get()));

@@ -138,7 +138,7 @@ final class OffsetHost {
         if (staged.isDone()) {
             read.run();
         } else {
-            var unused = staged.thenRun(() -> local.progress().runAsLeader(request, read));
+            var _ = staged.thenRun(() -> local.progress().runAsLeader(request, read));
         }
     }
 

@@ -125,7 +125,7 @@ record OffsetRequests(ActiveGroups active, LocalOffsetService local) {
         }
         BiConsumer<Optional<Set<PartitionName>>, Completion<Offsets>> here =
                 (own, part) -> local.lookUp(caller, name, own, part);
-        var unused = others.survey()
+        var _ = others.survey()
                 .thenAccept(view -> active.serve(
                         caller,
                         needed,

@@ -83,7 +83,7 @@ final class ShareGroupCoordinator implements ShareGroupApi {
         groupOffsets.features().disabledReason(Feature.SHARE_GROUPS).ifPresent(reason -> {
             throw new GroupError(Reason.UNSUPPORTED_PROTOCOL, reason);
         });
-        var unused = groupOffsets.access().authorizeGroup(caller, sameName.name);
+        var _ = groupOffsets.access().authorizeGroup(caller, sameName.name);
         if (sameName.isInUse()) {
             throw sameName.error(
                     Reason.NOT_A_SHARE_GROUP,
@@ -130,7 +130,7 @@ final class ShareGroupCoordinator implements ShareGroupApi {
             boolean fresh, Caller caller, String group, GroupCompletion<?> completion, Consumer<ClusterView> action) {
         BrokerGroupCluster cluster = active.cluster().orElse(null);
         if (fresh && cluster != null && !cluster.isAlone()) {
-            var unused = cluster.survey()
+            var _ = cluster.survey()
                     .thenAccept(view -> active.serve(caller, group, completion, same -> action.accept(view)));
         } else {
             action.accept(groupOffsets.clusterView());
@@ -144,7 +144,7 @@ final class ShareGroupCoordinator implements ShareGroupApi {
             respond(member, request, start, completion);
             return;
         }
-        var unused = start.run(member::onStarted).whenComplete((done, failure) -> {
+        var _ = start.run(member::onStarted).whenComplete((done, failure) -> {
             if (failure == null) {
                 member.isUnchecked = false;
                 respond(member, request, start, completion);
@@ -221,7 +221,7 @@ final class ShareGroupCoordinator implements ShareGroupApi {
             admit(caller, sameName);
             withView(
                     /* fresh= */ true, caller, group, completion, view -> {
-                        var unused = new ShareGroupStart(dependencies, caller, group, Map.of(), view)
+                        var _ = new ShareGroupStart(dependencies, caller, group, Map.of(), view)
                                 .run((topic, part) -> {})
                                 .whenComplete((done, failure) -> {
                                     if (failure == null) {

@@ -172,7 +172,7 @@ public final class ShareHost {
         }
         var stored = new CompletableFuture<Boolean>();
         Runnable fail = () -> stored.complete(false);
-        var unused = CompletableFuture.completedFuture(topic)
+        var _ = CompletableFuture.completedFuture(topic)
                 .thenComposeAsync(
                         started -> DownloadRetry.supply(() -> offsetsAt(started, sinceMillis), context.workers()),
                         context.workers())

@@ -39,7 +39,7 @@ record SharePeers(ActiveGroups active, LocalOffsetService local) {
         local.registry().setShareGroup(caller, group, false);
         var end = new Operation(Kind.SHARE_END, ForwardedCaller.of(caller), group, Map.of(), GroupGeneration.NONE);
         for (HostLink link : links(local.groupOffsets().clusterView()).values()) {
-            var unused = link.send(end);
+            var _ = link.send(end);
         }
     }
 }

@@ -176,7 +176,7 @@ final class TargetPlanner {
     }
 
     private <T> void continueOnLoop(CompletableFuture<T> step, Consumer<T> next) {
-        var unused = step.whenComplete((result, failure) -> loop.execute(() -> {
+        var _ = step.whenComplete((result, failure) -> loop.execute(() -> {
             if (failure != null && failure.getCause() instanceof GroupError error) {
                 end();
                 group.rejectTarget(error);

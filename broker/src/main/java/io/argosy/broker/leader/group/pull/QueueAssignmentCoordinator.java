@@ -118,7 +118,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     private void runOnTimer(Runnable action) {
-        MonotonicScheduler.Handle unused = timers.schedule(0, action);
+        var _ = timers.schedule(0, action);
     }
 
     @Override
@@ -266,7 +266,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
                     : any -> true;
             mayHavePreviousQueueOwners = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
             long delayNanos = QueueRebalancer.SESSION_TIMEOUT.toNanos();
-            MonotonicScheduler.Handle unused = timers.schedule(delayNanos, () -> endGracePeriod(view.term()));
+            MonotonicScheduler.Handle _ = timers.schedule(delayNanos, () -> endGracePeriod(view.term()));
         }
     }
 

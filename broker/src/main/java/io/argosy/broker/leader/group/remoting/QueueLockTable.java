@@ -100,8 +100,7 @@ public final class QueueLockTable implements QueueLockApi {
             }
         }
         ByteBudget share = lockSlotBudget.forUser(context.identity().user());
-        MonotonicScheduler.Handle unused =
-                timers.schedule(0, () -> handleRequest(share, group, request, there, completion));
+        MonotonicScheduler.Handle _ = timers.schedule(0, () -> handleRequest(share, group, request, there, completion));
     }
 
     /** Locks on nonexistent queues are rejected, because clients could fill the leader's memory with them. */

@@ -80,7 +80,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     }
 
     private void execute(Runnable action) {
-        MonotonicScheduler.Handle unused = timers.schedule(0, action);
+        var _ = timers.schedule(0, action);
     }
 
     /** Returns a thread-safe view of the consumer groups and their members. */

@@ -22,10 +22,10 @@ public final class RedriveOrderIterator {
     public static final int SORTED_CHUNK_MESSAGES_MAX = 200_000;
 
     private static final Comparator<DeadLetter> BY_ORIGINAL_POSITION = Comparator.comparing(DeadLetter::getOriginTopic)
-            .thenComparing(DeadLetter::getOriginQueue)
-            .thenComparing(DeadLetter::getOriginOffset)
-            .thenComparing(DeadLetter::getQueueId)
-            .thenComparing(DeadLetter::getOffset);
+            .thenComparingInt(DeadLetter::getOriginQueue)
+            .thenComparingLong(DeadLetter::getOriginOffset)
+            .thenComparingInt(DeadLetter::getQueueId)
+            .thenComparingLong(DeadLetter::getOffset);
 
     /** Fetches one page of a dead-letter queue. */
     @FunctionalInterface

@@ -463,7 +463,7 @@ public final class QueueAssignmentPoller {
     /** Releases the remaining queues and leaves, so that they are reassigned at once. The future never fails. */
     CompletableFuture<Boolean> leave(boolean finished) {
         startLeavingGroup();
-        Set<QueueRef> unused = takeRevokedQueues();
+        var _ = takeRevokedQueues();
         return releaseRevokedQueues(finished).thenCompose(done -> sendLeave()).handle((response, failure) -> {
             if (failure != null) {
                 log.debug("{}: leaving the group failed reason={}", description, failure.getMessage());
@@ -504,7 +504,7 @@ public final class QueueAssignmentPoller {
                         : "the application has not polled for too long",
                 ownedQueuesById.keySet());
         for (OwnedQueue hold : ownedQueuesById.values()) {
-            OptionalLong unused = owner.stopQueue(hold.queue);
+            var _ = owner.stopQueue(hold.queue);
             if (hold.listenerNotified && (hold.state == State.ASSIGNED || hold.state == State.REASSIGNED)) {
                 lostQueues.add(hold.queue);
             }

@@ -135,6 +135,7 @@ public final class InFlightLimiter {
     }
 
     /** Releases a request whose messages have all completed. The caller must hold the limiter's lock. */
+    @SuppressWarnings("ReferenceEquality")
     public void releaseRequest(RequestSource source) {
         requestsInFlight--;
         for (SourceState gate : requestSources) {

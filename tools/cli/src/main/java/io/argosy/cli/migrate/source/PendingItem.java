@@ -30,7 +30,7 @@ public record PendingItem(
     /** The order of {@link #sortKey}. */
     public static final Comparator<PendingItem> ORDER = Comparator.comparing(PendingItem::isDeadLetter)
             .thenComparing(PendingItem::dueMillis, Long::compareUnsigned)
-            .thenComparing(item -> item.kind.code)
+            .thenComparingInt(item -> item.kind.code)
             .thenComparing(PendingItem::rank, Long::compareUnsigned)
             .thenComparing(PendingItem::tieBreaker, Long::compareUnsigned);
 

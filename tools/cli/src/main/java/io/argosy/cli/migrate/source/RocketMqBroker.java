@@ -176,7 +176,7 @@ final class RocketMqBroker implements SourceBroker, AutoCloseable {
         String master = channel.masterAddress();
         for (String replica : channel.replicas()) {
             if (!replica.equals(master)) {
-                var unused = channel.tryReplica(replica, request);
+                var _ = channel.tryReplica(replica, request);
             }
         }
     }

@@ -180,7 +180,7 @@ public final class FakeRocketMq implements AutoCloseable {
         String topic = request.fields().getOrDefault("topic", "");
         SourceQueue queue = new SourceQueue(topic, number(request, "queueId"));
         return overrides
-                .getOrDefault(request.code(), unused -> switch (request.code()) {
+                .getOrDefault(request.code(), _ -> switch (request.code()) {
                     case 106 ->
                         text(
                                 request,
