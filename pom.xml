@@ -73,6 +73,8 @@
     <!-- Without that compiler, the default code cache is only 48 MiB. A few cluster tests use more than half of that. -->
     <argosy.compilers>-XX:TieredStopAtLevel=1</argosy.compilers>
     <argLine>-XX:+UseSerialGC ${argosy.compilers} -XX:ReservedCodeCacheSize=240m</argLine>
+    <!-- As in scripts/jvm.sh. -->
+    <argosy.nativeAccess>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argosy.nativeAccess>
     <!-- Flags that depend on the host: scripts/verify.sh sets them. -->
     <argosy.jvmFlags/>
     <!-- Test JVMs of one module that run at the same time: scripts/verify.sh raises this on large machines. -->
@@ -382,6 +384,7 @@
                   <exclude>google/**</exclude>
                   <exclude>META-INF/*.kotlin_module</exclude>
                   <exclude>META-INF/*.properties</exclude>
+                  <exclude>META-INF/jpms.args</exclude>
                   <exclude>META-INF/MANIFEST.MF</exclude>
                   <exclude>META-INF/maven/**</exclude>
                   <exclude>META-INF/native-image/**</exclude>
@@ -460,7 +463,7 @@
           <configuration>
             <forkCount>${argosy.forks}</forkCount>
             <!-- Bytecode verification takes a tenth of a JVM's warm-up. The programs of PackedJarsIT keep it. -->
-            <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m -Xms512m -Xmx2g -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
+            <argLine>${argLine} ${argosy.jvmFlags} ${argosy.nativeAccess} -XX:MetaspaceSize=256m -Xms512m -Xmx2g -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <!-- As in scripts/jvm.sh. -->
@@ -479,7 +482,7 @@
             <!-- One JVM, so that one cluster runs at a time. -->
             <forkCount>1</forkCount>
             <summaryFile>${project.build.directory}/failsafe-reports/${tempDir}-summary.xml</summaryFile>
-            <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
+            <argLine>${argLine} ${argosy.jvmFlags} ${argosy.nativeAccess} -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>

@@ -74,6 +74,7 @@
           <dependencyScopes>
             <dependencyScope>compile</dependencyScope>
           </dependencyScopes>
+          <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
           <sourceDescriptorPaths>
             <sourceDescriptorPath>${project.build.directory}/client-plane.desc</sourceDescriptorPath>
           </sourceDescriptorPaths>

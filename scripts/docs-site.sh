@@ -40,7 +40,7 @@ javadoc=${JAVA_HOME:+$JAVA_HOME/bin/}javadoc
 for tool in node npm "$javadoc"; do
   command -v "$tool" >/dev/null || reject "$tool was not found; install Node.js 26+, npm and JDK 25+"
 done
-[ "$(node -p 'process.versions.node.split(".")[0]')" -ge 20 ] || reject "Node.js $(node -v) is too old; install version 20 or newer"
+[ "$(node -p 'process.versions.node.split(".")[0]')" -ge 26 ] || reject "Node.js $(node -v) is too old; install version 26 or newer"
 if [ -n "$check" ]; then
   browser=$(command -v "${CHROMIUM:-chromium}") || reject "--check needs Chromium; install it, or set CHROMIUM to its path"
 fi
