@@ -1,5 +1,6 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.log.search.RecentFileMatches.Match;
 import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
@@ -11,6 +12,7 @@ import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +26,7 @@ import java.util.function.Predicate;
  * Results are ordered by the original log positions. An offloaded file that is not cached ends the page, or fails the search with a
  * {@link FileNotCachedException} if the page has made no progress.
  */
-record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RuledOutFiles ruledOut) {
+record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RecentFileMatches recentMatches) {
 
     /** A part of the search. All its messages lie beyond the position, in the direction of the search. */
     private record Task(SearchPosition position, Runnable work) {}
@@ -146,7 +148,9 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RuledOut
             if (extents.isEmpty()) {
                 throw new NotCommittedException("a history file was replaced during the search");
             }
-            if (mightMatch(file)) {
+            if (file.isOffloaded() && scope.historyId().isPresent()) {
+                matchesIn(file, extents, scope.historyId().get()).forEach(this::addMatch);
+            } else if (mightMatch(file)) {
                 extents.stream()
                         .filter(extent -> matcher.mayBeInTopic(extent.topicId()))
                         .forEach(extent -> add(
@@ -157,17 +161,60 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RuledOut
             }
         }
 
+        /** Searches the whole file at once, so that a repeated search does not need it again. */
+        private List<Match> matchesIn(HistoryFile file, List<HistoryExtent> extents, String id) {
+            Optional<List<Match>> known = recentMatches.find(file.name(), id);
+            if (known.isPresent()) {
+                return known.get();
+            }
+            List<Match> matches = new ArrayList<>();
+            if (mightMatch(file)) {
+                extents.forEach(extent -> collectMatches(extent, matches));
+            }
+            recentMatches.add(file.name(), id, matches);
+            return matches;
+        }
+
+        private void collectMatches(HistoryExtent extent, List<Match> matches) {
+            int topicId = extent.topicId();
+            int queueId = extent.queueId();
+            long offset = extent.firstOffset();
+            while (offset < extent.endOffset()) {
+                ConsecutiveMessageRange range = reader.rangeFrom(
+                                topicId, queueId, offset, IsolationLevel.READ_UNCOMMITTED)
+                        .orElse(null);
+                if (range == null || range.baseOffset() >= extent.endOffset()) {
+                    return;
+                }
+                List<StoredMessage> messages = reader.read(topicId, queueId, range, /* newestFirst= */ false);
+                messages.stream()
+                        .filter(message -> matches(topicId, message))
+                        .forEach(message -> matches.add(Match.copyOf(topicId, queueId, message)));
+                offset = TopicMessagePager.nextOffset(range, messages, /* newestFirst= */ false);
+            }
+        }
+
+        /** Omits a remembered message that has been deleted since. */
+        private void addMatch(Match match) {
+            StoredMessage message = match.message();
+            if (message.offset() < queues.minOffset(match.topicId(), match.queueId())
+                    || message.offset() >= queues.maxOffset(match.topicId(), match.queueId())) {
+                return;
+            }
+            tasks.add(new Task(new SearchPosition(message.logIndex(), message.ordinal() + (upwards ? -1 : 1)), () -> {
+                if (!visit(match.topicId(), match.queueId(), message)) {
+                    tasks.clear();
+                }
+            }));
+        }
+
+        private boolean matches(int topicId, StoredMessage message) {
+            return matcher.matches(message.bytes(), 0, message.bytes().remaining(), topicId);
+        }
+
         private boolean mightMatch(HistoryFile file) {
-            Optional<String> id = file.isOffloaded() ? scope.historyId() : Optional.empty();
-            if (id.isPresent() && ruledOut.contains(file.name(), id.get())) {
-                return false;
-            }
-            if (matcher.mightMatch(
-                    new SearchIndexFiles.BloomFilterData(filterOf(file), ByteBuffer.allocate(0), false))) {
-                return true;
-            }
-            id.ifPresent(excluded -> ruledOut.add(file.name(), excluded));
-            return false;
+            return matcher.mightMatch(
+                    new SearchIndexFiles.BloomFilterData(filterOf(file), ByteBuffer.allocate(0), false));
         }
 
         private ByteBuffer filterOf(HistoryFile file) {
@@ -219,7 +266,7 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RuledOut
             lastVisited = position;
             isInVisitor = true;
             boolean continues = order.compare(position, to) < 0
-                    && (!matcher.matches(message.bytes(), 0, message.bytes().remaining(), topicId)
+                    && (!matches(topicId, message)
                             || visitor.test(new MessageLogOccurrence(
                                     message.logIndex(),
                                     0,

@@ -90,7 +90,7 @@ public final class MessageSearch {
         this.topicPages = new TopicMessagePager(sources.queues, sources.reader);
         this.trimmedMessageSearch = new TrimmedMessageSearch(
                 new TrimmedPendingSearch(sources.pendingTable),
-                new CopiedMessageSearch(sources.queues, topicPages, new RuledOutFiles()));
+                new CopiedMessageSearch(sources.queues, topicPages, new RecentFileMatches()));
     }
 
     /**
@@ -163,9 +163,7 @@ public final class MessageSearch {
         IndexedLogScanner search = newScanner();
         OffloadedScope scope = OffloadedScope.of(query, /* readsInSequence= */ false);
         SearchPageBuilder page = new SearchPageBuilder(query, scope);
-        long earliest = earliestIndex(query.id());
-        // A message that may be older than the log can be in a history file, and have a dead-letter copy in the log.
-        long begin = earliest <= firstIndex() ? LOG_START.logIndex() : earliest;
+        long begin = earliestIndex(query.id());
         SearchMatcher matcher = SearchMatcher.forMessageId(query.id());
         if (next.isEmpty() || next.get().logIndex() >= begin) {
             Optional<SearchPosition> rest = visitMatches(
@@ -227,9 +225,13 @@ public final class MessageSearch {
     /** Estimates the earliest log index that can contain the message, from the time encoded in its ID. */
     long earliestIndex(String id) {
         OptionalLong createdMillis = OffloadedScope.createdMillis(id);
-        return createdMillis.isPresent()
-                ? Math.min(appliedIndex(), indexAtTime(createdMillis.getAsLong() - OffloadedScope.CLOCK_SKEW_MILLIS))
-                : firstIndex();
+        if (createdMillis.isEmpty()) {
+            return LOG_START.logIndex();
+        }
+        long earliest =
+                Math.min(appliedIndex(), indexAtTime(createdMillis.getAsLong() - OffloadedScope.CLOCK_SKEW_MILLIS));
+        // A message that may be older than the log can be in a history file, and have a dead-letter copy in the log.
+        return earliest <= firstIndex() ? LOG_START.logIndex() : earliest;
     }
 
     private Page findByKey(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {

@@ -13,6 +13,7 @@ import io.argosy.broker.BrokerInternals;
 import io.argosy.broker.CachedFiles;
 import io.argosy.cli.Run;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Compression;
 import io.argosy.client.Producer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -68,6 +69,7 @@ final class OffloadCommandsTest {
         site.runOk("topic create spread --queues 2 --broker-group g1,g2");
         site.runOk("topic create orders --queues 1 --retention 365d --broker-group g1");
         site.runOk("topic create refunds --queues 1 --broker-group g1");
+        site.runOk("topic create copies --queues 1 --retention 365d --broker-group g1");
         Instant start = site.clock().instant().minusSeconds(1);
         try (ArgosyClient client = site.client();
                 Producer named = client.producer().name("shop").build();
@@ -83,6 +85,16 @@ final class OffloadCommandsTest {
                     order.keys("round").tag("round");
                 }
                 ids.add(producer.send(order.build()).messageId());
+                if (i % 14 == 5) {
+                    try (Producer another = client.producer()
+                            .name("copier" + i)
+                            .compression(Compression.NONE)
+                            .build()) {
+                        another.send(message("copies", " ".repeat(8 * BODY_BYTES))
+                                .id(ids.get(1))
+                                .build());
+                    }
+                }
                 if (i == 10) {
                     site.runOk("group create audit");
                     site.runOk("group seek audit orders --to-offset 7");
@@ -213,6 +225,15 @@ final class OffloadCommandsTest {
                 .isEqualTo(LongStream.rangeClosed(1, 60)
                         .mapToObj(i -> MESSAGES - i)
                         .toList());
+    }
+
+    @Test
+    void theHistoryOfAnIdCanSpanMoreFilesThanTheCacheHolds() throws IOException {
+        Run explanation = runUncached("message explain", ids.get(1), "--topic", "copies", "-o", "json");
+
+        assertThat(explanation.json().findValuesAsText("what"))
+                .filteredOn("STORED"::equals)
+                .hasSize(MESSAGES / 14);
     }
 
     @Test
