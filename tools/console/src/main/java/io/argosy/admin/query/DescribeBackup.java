@@ -141,8 +141,11 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .column(
                     "CACHED",
                     row -> row.offloading().map(info -> TextFormatting.formatSize(info.getCachedBytes())),
-                    ColumnLayout.SPARSE)
-            .column("WAITING", row -> row.waitingBytes().map(TextFormatting::formatSize), ColumnLayout.SPARSE)
+                    ColumnLayout.SPARSE.withHideOrder(3))
+            .column(
+                    "WAITING",
+                    row -> row.waitingBytes().map(TextFormatting::formatSize),
+                    ColumnLayout.SPARSE.withHideOrder(4))
             .json(
                     "offloading",
                     row -> row.offloading().map(info -> {

@@ -69,7 +69,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .column(
                     "OFFLOADED",
                     space -> space.usage.offloadedBytes().map(TextFormatting::formatSize),
-                    ColumnLayout.SPARSE)
+                    ColumnLayout.SPARSE.withHideOrder(3))
             .column("SHARE", space -> space.usage.formatProtectedBytesMax(), ColumnLayout.PLAIN.withHideOrder(2))
             .column("PROTECTED", space -> space.usage.formatUnreadProtection())
             .column("LAST LOSS", space -> space.usage.recentLossAt(), ColumnLayout.SPARSE.withHideOrder(5))

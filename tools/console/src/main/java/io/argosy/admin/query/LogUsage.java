@@ -25,7 +25,10 @@ public record LogUsage(String brokerGroup, LogSpace space) {
             .json("poolUsedBytes", log -> log.spaceIfReservesExist().map(LogSpace::getPoolUsedBytes))
             .column("LOG SIZE", log -> TextFormatting.formatSize(log.space.getLogBytes()))
             .column("HISTORY", log -> TextFormatting.formatSize(log.space.getHistoryBytes()))
-            .column("OFFLOADED", log -> log.offloadedBytes().map(TextFormatting::formatSize), ColumnLayout.SPARSE)
+            .column(
+                    "OFFLOADED",
+                    log -> log.offloadedBytes().map(TextFormatting::formatSize),
+                    ColumnLayout.SPARSE.withHideOrder(5))
             .column(
                     "RETAINED",
                     log -> log.retainedBytes().map(TextFormatting::formatSize),
