@@ -49,6 +49,9 @@ public record MessageImporter(
         if (!scan.scan(message)) {
             throw new IllegalArgumentException(scan.problem());
         }
+        if (scan.hasPriority()) {
+            throw new IllegalArgumentException("it has a priority, and a priority topic cannot take an import");
+        }
         var incoming = new IncomingMessage(scan, 0, topic.name(), /* remoting= */ true, delays.features());
         Optional<BrokerError> error = incoming.error
                 .or(() -> incoming.checkAgainst(topic))

@@ -77,7 +77,7 @@ record CutOverPlanner(Migration migration) {
             groupCount = groups.size();
             topicsByGroup.forEach((group, read) -> {
                 if (!Collections.disjoint(read, topics) && groups.add(group)) {
-                    read.forEach(topic -> requireMovable(state, topic, group));
+                    read.forEach(topic -> requireMovable(state, topic, group, read));
                     topics.addAll(read);
                 }
             });
@@ -119,8 +119,9 @@ record CutOverPlanner(Migration migration) {
         return new TreeMap<>(topicsByGroup);
     }
 
-    private static void requireMovable(MigrationState state, String topic, String group) {
-        String remedy = ", or leave the consumer group in RocketMQ with --ignore-group "
+    private static void requireMovable(MigrationState state, String topic, String group, Set<String> read) {
+        String remedy = ", or leave the consumer group in RocketMQ, with the offsets of all its topics ("
+                + String.join(", ", new TreeSet<>(read)) + "), by adding --ignore-group "
                 + ShellQuoting.quoteLastArgument(group);
         String link = "consumer group " + group + " also reads topic " + topic;
         CommandFailure.rejectIfPresent(

@@ -445,7 +445,11 @@ final class CutOverTest extends MigrationFixture {
         b().commit("stale", unrelated, 0, 0);
 
         assertThatThrownBy(this::cutOver)
-                .hasMessageContainingAll("also reads topic " + second, "follow", "--ignore-group");
+                .hasMessageContainingAll(
+                        "also reads topic " + second,
+                        "follow",
+                        "--ignore-group",
+                        "offsets of all its topics (" + topic + ", " + second + ")");
         follow();
         CutOverRecord record = cutOver("stale").record();
 

@@ -369,6 +369,16 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void messageWithAPriorityIsRejectedWithoutTheAdviceToCreateAPriorityTopic() {
+        a().create(topic, 1).send(topic, 0, message -> message.property("_SYS_MSG_PRIORITY_", "3"));
+
+        assertThatThrownBy(this::follow)
+                .hasMessageContainingAll(
+                        "offset 0 of queue 0", "has a priority", "cannot take an import", "--skip FILE")
+                .hasMessageNotContaining("--type priority");
+    }
+
+    @Test
     void copyStartsWhereRetentionHasOvertakenItAndKeepsThatThroughARestart() {
         b().create(topic, 1).send(topic, 0, 3);
         follow();
