@@ -13,6 +13,7 @@ import static io.argosy.broker.ShareTestSession.rangesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -214,6 +215,33 @@ final class ShareSessionsTest {
 
                 assertThat(idle.isClosedByBroker()).isTrue();
                 assertThat(busy.acknowledge(0, 0, ACCEPT)).isEqualTo(Errors.NONE);
+            }
+        }
+    }
+
+    @Test
+    void consumerStaysListedDuringALongLockWhoseExpirySpendsAnAttempt(@TempDir Path own) throws Exception {
+        try (var single = LocalCluster.start(own, 1)) {
+            Broker broker = single.broker(1);
+            ClientRegistry clients = broker.leader().clients();
+            Uuid jobs = createTopic(broker, "jobs");
+            var longLock = ConsumerGroupSettings.NONE.ackTimeout(Optional.of(Duration.ofMinutes(5)));
+            commit(broker, new ConfigureConsumerGroup(0, "workers", longLock));
+            publish(broker, "jobs", 0, TestRecordBatch.of("first", "second"));
+            try (var stuck = new ShareTestSession(broker, "workers", "stuck", jobs);
+                    var next = new ShareTestSession(broker, "workers", "next", jobs)) {
+                assertThat(stuck.acquire(2)).containsExactly("0-1#1");
+
+                single.advanceMonotonicClock(Duration.ofMinutes(4));
+                clients.expire();
+                assertThat(clients.clientsOf("workers")).hasSize(1);
+
+                single.advanceMonotonicClock(Duration.ofMinutes(4));
+                clients.expire();
+                assertThat(clients.clientsOf("workers")).isEmpty();
+
+                single.advanceTime(Duration.ofMinutes(8));
+                assertThat(next.acquire(2)).containsExactly("0-1#2");
             }
         }
     }

@@ -80,6 +80,7 @@ final class LeaderShareSession implements ShareSessionApi.Session {
             listedTopics = Set.copyOf(topics);
             clients.putShareConsumer(clientId, group, context.address(), List.copyOf(topics));
         }
+        clients.extendExpiry(clientId, service.shared().deliverySettings().lockDuration(group));
         term.consumerCrashTracker().onPolled(clientId);
         requestCount++;
         return current;

@@ -168,6 +168,9 @@ public final class ConsumerCrashTracker {
 
     /** Determines why a lease expired: the response was lost, or the consumer was too slow or terminated. */
     DeliveryFailureKind classifyLeaseExpiry(UnackedRange message) {
+        if (message.lease.kind() == Lease.Kind.SHARE) {
+            return DeliveryFailureKind.ACK_TIMEOUT; // The end of its session would have released it.
+        }
         ConsumerState consumer = consumer(message.lease.clientId());
         boolean reconnected = consumer.disconnectedNanos
                 .filter(nanos -> nanos - message.leasedAtNanos >= 0)

@@ -143,6 +143,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private static final class TrackedClient {
         volatile long lastSeenNanos;
+        /** The period of inactivity after which this client counts as gone. */
+        volatile long expiryNanos = EXPIRY.toNanos();
         /** The time of the client's last request to this replica, ignoring the reports of other replicas. */
         volatile long seenLocallyNanos;
 
@@ -391,6 +393,14 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         putKafkaConsumer(key, ClientKind.PUSH_CONSUMER, ClientLibraryInfo.ofShareConsumer(address), group, topics);
     }
 
+    /** Lets a share consumer be inactive for longer, because it sends no request while it processes its records. */
+    public void extendExpiry(String key, Duration lockDuration) {
+        TrackedClient client = clients.get(key);
+        if (client != null) {
+            client.expiryNanos = Math.max(client.expiryNanos, EXPIRY.toNanos() + lockDuration.toNanos());
+        }
+    }
+
     private void putKafkaConsumer(
             String key, ClientKind type, ClientLibraryInfo library, String group, List<String> topics) {
         TrackedClient client = getOrAdd(key);
@@ -539,7 +549,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     private boolean isAlive(TrackedClient client) {
-        return !client.departed && nanoClock.getAsLong() - client.lastSeenNanos < EXPIRY.toNanos();
+        return !client.departed && nanoClock.getAsLong() - client.lastSeenNanos < client.expiryNanos;
     }
 
     /**
@@ -778,7 +788,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         long nowNanos = nanoClock.getAsLong();
         disconnectedClients.removeIf(clientId -> expireDisconnectedClientIfDue(clientId, nowNanos));
         clients.forEach((clientId, client) -> {
-            if (nowNanos - client.lastSeenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
+            if (nowNanos - client.lastSeenNanos >= client.expiryNanos && clients.remove(clientId, client)) {
                 if (!client.departed) {
                     recordDeparture(clientId, client, DepartureKind.DISCONNECTED);
                 }
