@@ -659,6 +659,25 @@ final class ShareGroupsTest extends GrowingCluster {
     }
 
     @Test
+    @Order(3)
+    void partitionOfABrokerGroupThatIsDownIsNotListedAsWithoutAnOffset() throws Exception {
+        create("unlisted");
+        try (var consumer = subscribe("unlisted", List.of("unlisted"))) {
+            awaitAssignment(consumer, "unlisted", 3);
+        }
+        String down = otherThanCoordinator();
+        kill(down, coordinator());
+
+        var listed = admin.listShareGroupOffsets(Map.of("unlisted", new ListShareGroupOffsetsSpec()))
+                .partitionsToOffsetInfo("unlisted")
+                .get();
+        start(Integer.parseInt(down.substring(1)));
+        awaitAllLeaders();
+
+        assertThat(listed.values()).hasSize(2).doesNotContainNull();
+    }
+
+    @Test
     @Order(4)
     void nextCoordinatorKnowsWhichIdleConsumerGroupsAreShareGroups() throws Exception {
         String lost = coordinator();

@@ -54,6 +54,10 @@ record GroupCopies(
                 .thenApply(done -> new GroupCopies(exchange, name, available, found));
     }
 
+    boolean isAvailable(String brokerGroup) {
+        return available.stream().anyMatch(each -> each.name().equals(brokerGroup));
+    }
+
     /** Returns the settings that all broker groups will adopt; empty if the consumer group does not exist. */
     Optional<GroupSettingsInfo> newestSettings() {
         return byBrokerGroup.values().stream()

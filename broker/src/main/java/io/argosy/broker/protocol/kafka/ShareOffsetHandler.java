@@ -128,6 +128,10 @@ record ShareOffsetHandler(AdminExchange exchange) {
             if (queue != null) {
                 partitions.add(new DescribeShareGroupOffsets.ResponsePartition(
                         index, queue.getBaseOffset(), 0, queue.getLag(), KafkaError.NONE, null));
+            } else if (topic.hasPartition(index)
+                    && !copies.isAvailable(topic.hosts().get(index).brokerGroup())) {
+                AdminRejection unavailable = topics.unavailable(topic.hosts().get(index));
+                partitions.add(withoutOffset(index, unavailable.error, unavailable.reason));
             } else {
                 partitions.add(withoutOffset(index, KafkaError.NONE, null));
             }
