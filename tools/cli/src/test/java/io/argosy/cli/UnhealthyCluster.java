@@ -240,12 +240,16 @@ public final class UnhealthyCluster implements AutoCloseable {
         }));
     }
 
-    /** The broker group {@code shop} hosts the first three topics, and lacks its parts of the others. */
+    /** The broker group {@code shop} hosts the first four topics, and lacks its parts of the others. */
     private static Optional<Message> responseWithImmovableTopics(Object request) {
         return request instanceof ListTopicsRequest
                 ? Optional.of(ListTopicsResponse.newBuilder()
                         .addTopics(TopicInfo.newBuilder().setName("steps").setType(TopicType.TOPIC_TYPE_FIFO))
                         .addTopics(TopicInfo.newBuilder().setName("orders").setPinned(true))
+                        .addTopics(TopicInfo.newBuilder()
+                                .setName("jobs")
+                                .setType(TopicType.TOPIC_TYPE_PRIORITY)
+                                .setQueueCount(2))
                         .addTopics(TopicInfo.newBuilder()
                                 .setName("prices")
                                 .setCompaction(CompactionSettings.newBuilder()
@@ -405,7 +409,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         }
         if (request instanceof ListTopicsRequest) {
             ListTopicsResponse.Builder topics = ListTopicsResponse.newBuilder();
-            for (String name : List.of("%DLQ%again", "%DLQ%letters", "%DLQ%well", "orders", "prices")) {
+            for (String name : List.of("%DLQ%again", "%DLQ%letters", "%DLQ%well", "jobs", "orders", "prices")) {
                 topics.addTopics(TopicInfo.newBuilder().setName(name))
                         .addFigures(TopicFigures.newBuilder().setName(name).setMessages(2));
             }

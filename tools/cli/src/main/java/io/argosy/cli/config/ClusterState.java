@@ -74,6 +74,13 @@ final class ClusterState {
             return differs ? Optional.empty() : Optional.of(settings().getType());
         }
 
+        /** Returns empty if the topic does not exist, or if its copies differ in their priority levels. */
+        Optional<Integer> commonQueueCount() {
+            return exists() && !TopicChangePlanner.haveDifferentLevels(byBrokerGroup.values())
+                    ? Optional.of(queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED))
+                    : Optional.empty();
+        }
+
         /** Includes the broker groups that only added partitions will use. */
         List<String> hostingBrokerGroups() {
             return Stream.concat(byBrokerGroup.keySet().stream(), settings().getPartitionMap().getGroupsList().stream())

@@ -155,8 +155,7 @@ final class ConfigSchema {
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUE_COUNT_SETTING = Setting.optional(
             "queues",
             ValueType.integerInRange(TopicLimits.QUEUES_MIN, Integer.MAX_VALUE),
-            topic -> Optional.of(topic.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED))
-                    .filter(count -> count > 0),
+            TopicState::commonQueueCount,
             AlterTopicRequest.Builder::setQueueCount);
 
     /**

@@ -165,7 +165,9 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 .map(Setting.Value::value)
                 .orElse(current.settings().getType());
         Optional<Integer> queues = desired.get(QUEUE_COUNT_SETTING).map(Setting.Value::value);
-        if (type == TopicType.TOPIC_TYPE_PRIORITY && current.settings().getType() != type) {
+        if (type == TopicType.TOPIC_TYPE_PRIORITY
+                && desired.get(TOPIC_TYPE_SETTING).isPresent()
+                && !current.commonType().equals(Optional.of(type))) {
             plan.requireFeatureLevel(
                     desired.location() + ": topic " + desired.name() + ": type priority",
                     Feature.PRIORITY_TOPICS.level());

@@ -41,6 +41,7 @@ public enum HealthIssueKind {
     PINNED_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
     FIFO_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
     COMPACTED_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
+    PRIORITY_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
     DELAYED_LATE(Severity.WRONG, ConsolePage.TIMERS, ExitCodeEffect.NOTES, "ArgosyDelayedMessagesLate"),
     ALL_FAIL(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyEverythingFails"),
     NO_CONSUMER(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),

@@ -19,6 +19,7 @@ import io.argosy.admin.health.OffloadingIssues;
 import io.argosy.admin.health.WaitingProducerRules;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.client.internal.admin.TopicParts;
 import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.TopicInfo;
@@ -194,7 +195,7 @@ final class StoredDataHealthCheck {
         return copies.stream().anyMatch(copy -> TopicPlacementPolicy.isCompacted(copy.getCompaction()));
     }
 
-    /** Checks for FIFO, compacted and pinned topics with independent copies, and for incomplete partition maps and queue lists. */
+    /** Checks for copies that contradict each other, and for incomplete partition maps and queue lists. */
     private void checkImmovableTopics(
             Map<String, Map<String, TopicInfo>> copies,
             List<String> members,
@@ -249,6 +250,18 @@ final class StoredDataHealthCheck {
                         "Kafka clients cannot use it, and a key can keep an outdated value",
                         "Delete one copy with 'argosy topic delete --broker-group'. To keep all messages instead, which moves keys"
                                 + " and rejects RocketMQ producers: argosy topic alter --pin " + name);
+            } else if (TopicChangePlanner.haveDifferentLevels(byBrokerGroup.values())) {
+                int levels = TopicChangePlanner.queueCount(TopicType.TOPIC_TYPE_PRIORITY, byBrokerGroup.values());
+                issues.add(new HealthIssue(
+                        HealthIssueKind.PRIORITY_TOPIC_SPLIT,
+                        topic,
+                        "The copies of priority topic " + topic + " in broker groups " + String.join(", ", hosts)
+                                + " differ in their type or levels, so the effect of a priority depends on the broker group.",
+                        "Give all copies the same type. To keep the priorities: argosy topic alter --type priority --queues "
+                                + levels + " " + name,
+                        JsonDocuments.newObject()
+                                .put("brokerGroups", String.join(",", hosts))
+                                .put("queues", levels)));
             }
         });
     }

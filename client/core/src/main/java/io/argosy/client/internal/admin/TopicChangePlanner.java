@@ -83,6 +83,15 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                 : newType == TopicType.TOPIC_TYPE_PRIORITY;
     }
 
+    /** Returns whether a priority copy exists beside a copy of another type or with another number of levels. */
+    public static boolean haveDifferentLevels(Collection<TopicInfo> places) {
+        return places.stream()
+                        .map(topic -> topic.getType() == TopicType.TOPIC_TYPE_PRIORITY ? topic.getQueueCount() : 0)
+                        .distinct()
+                        .count()
+                > 1;
+    }
+
     /**
      * Returns a topic's queue count as users specify it: the total over all broker groups, or for a priority topic the
      * number of levels, all of which exist in every broker group.
