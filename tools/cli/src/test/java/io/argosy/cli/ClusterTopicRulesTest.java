@@ -26,6 +26,7 @@ import picocli.CommandLine;
 /** The requests of {@code mqadmin} and the CLI for topics in two broker groups. */
 final class ClusterTopicRulesTest extends GrowingCluster {
     private static final int UPDATE_TOPIC = 17;
+    private static final int ROUTE = 105;
     private static final int TOPIC_OFFSETS = 202;
     private static final int LIST_TOPICS = 206;
     private static final int DELETE_TOPIC = 215;
@@ -120,6 +121,44 @@ final class ClusterTopicRulesTest extends GrowingCluster {
             assertThat(topic.path("whenFull").asText()).isEqualTo("refuse");
             assertThat(topic.path("ttlMillis").asLong()).isEqualTo(3_600_000);
         }
+    }
+
+    @Test
+    @Order(1)
+    void creationBesideACopyCannotChangeItsSettings() throws IOException {
+        createTopic("journal --broker-group g1");
+        String creation = "topic create journal --broker-group g2 --if-not-exists ";
+
+        assertFails(CliExitCodes.REJECTED, creation + "--retention 1h", "other settings");
+        assertFails(CliExitCodes.REJECTED, creation + "--pin", "other settings");
+
+        runOk("g1", creation + "--retention 3d");
+    }
+
+    @Test
+    @Order(1)
+    void orderedCopyTakesTheSettingsOfTheExistingOne() throws IOException {
+        createTopic("trades --broker-group g1 --queues 2 --retention 1d --when-full refuse");
+
+        ok(call("g2", UPDATE_TOPIC, "trades", "readQueueNums", "2", "writeQueueNums", "2", "order", "true"));
+
+        var topic = runForJson("topic describe trades --broker-group g2");
+        assertThat(topic.path("whenFull").asText()).isEqualTo("refuse");
+        assertThat(topic.path("ordered").asBoolean()).isTrue();
+    }
+
+    @Test
+    @Order(1)
+    void changeOfOneHostKeepsAnEarlierChangeOfAnother() throws IOException {
+        createTopic("audit --groups 2 --queues 2");
+        awaitCommand()
+                .untilAsserted(() -> assertThat(ok(call("g2", ROUTE, "audit"))).contains("g1", "g2"));
+        runOk("g1", "topic alter audit --when-full refuse --broker-group g1");
+
+        runOk("g1", "topic alter audit --ttl 1h --broker-group g2");
+
+        assertThat(runForJsonField("topic describe audit --broker-group g2", "whenFull"))
+                .isEqualTo("refuse");
     }
 
     @Test

@@ -63,6 +63,8 @@ final class TopicDryRunTest extends GrowingCluster {
             chain   | --groups 2 --queues 4                 | --type fifo --broker-group g1              | one broker group
             prices  | --groups 2 --queues 4                 | --cleanup-policy compact --broker-group g2 | one broker group
             grown   | --groups 2 --queues 4                 | --pin --queues 5 --broker-group g1         | partition map
+            second  | --groups 2 --queues 4 --ordered       | --pin --broker-group g2                    | keys would move
+            %DLQ%a  | --groups 2 --queues 2                 | --type fifo --broker-group g1              | one broker group
             huge    | --groups 2 --queues 4                 | --pin --queues 60000                       | at most
             """)
     void rejectedAlterationChangesNothing(String topic, String creation, String change, String reason)
@@ -119,6 +121,27 @@ final class TopicDryRunTest extends GrowingCluster {
         beginImport("arriving", "g1");
 
         assertFails(CliExitCodes.REJECTED, "topic undelete arriving --broker-group g2", "being copied from RocketMQ");
+    }
+
+    @Test
+    void noCopyIsCreatedBesideAnImport() throws IOException {
+        createTopic("incoming --queues 2 --broker-group g1");
+        beginImport("incoming", "g1");
+
+        assertFails(CliExitCodes.REJECTED, "topic create incoming --broker-group g2", "being copied from RocketMQ");
+    }
+
+    @Test
+    void creationThatOneHostRejectsCreatesNoCopy() throws IOException {
+        runOk("g1", "namespace create k --reserve 400KiB");
+        createTopic("k%full --broker-group g2 --reserve 300KiB");
+        String file = apply("{k%wide: {groups: 2, reserve: 300KiB}}");
+        TestClusters.awaitCommand()
+                .untilAsserted(() -> assertFails(CliExitCodes.REJECTED, file + " --dry-run", "of namespace k"));
+
+        assertFails(CliExitCodes.REJECTED, "topic create k%wide --groups 2 --reserve 300KiB", "of namespace k");
+
+        createTopic("k%wide --groups 2 --reserve 50KiB");
     }
 
     @Test
@@ -368,10 +391,24 @@ final class TopicDryRunTest extends GrowingCluster {
         assertRejected("topic spread staying --broker-group g3", "being drained");
         assertFails(CliExitCodes.REJECTED, "topic create late --broker-group g3", "being drained");
         assertFails(CliExitCodes.REJECTED, "topic create late --broker-group g1,g3", "being drained");
+        try (var client = TestClusters.clientBuilder(nameServerAddress())
+                .accessKey("dairy", secretOf("dairy"))
+                .build()) {
+            assertThatThrownBy(() -> client.admin().createTopic("dairy-late", new TopicOptions().pinTo("g3")))
+                    .hasMessageContaining("being drained");
+        }
     }
 
     @Test
     @Order(Order.DEFAULT + 4)
+    void onlySelectedHostOfASpreadTopicIsNotCompacted() throws IOException {
+        createTopic("halved --broker-group g1,g2 --queues 2");
+
+        assertRejected("topic alter halved --cleanup-policy compact --broker-group g2,g3", "pin the topic");
+    }
+
+    @Test
+    @Order(Order.DEFAULT + 5)
     void dryRunOfSettingsSucceedsWhileABrokerGroupIsDown() throws IOException {
         createTopic("visits --broker-group g1,g2 --queues 2");
         kill("g2", "g1");

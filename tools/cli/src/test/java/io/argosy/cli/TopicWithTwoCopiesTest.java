@@ -22,12 +22,16 @@ final class TopicWithTwoCopiesTest extends GrowingCluster {
         createTopic("rates --broker-group g2 --cleanup-policy compact");
         createTopic("steps --broker-group g2 --type fifo");
         createTopic("jobs --broker-group g2 --type priority --queues 2");
+        createTopic("alerts --broker-group g2 --type priority --queues 2 --retention 9d");
+        createTopic("tasks --broker-group g2 --type priority --queues 2");
         kill("g2", "g1");
         runOk("g1", "broker-group forget g2 --yes");
         awaitCommand().untilAsserted(() -> runOk("g1", "export"));
         createTopic("prices --cleanup-policy compact");
         createTopic("rates --cleanup-policy compact");
         createTopic("steps");
+        createTopic("alerts --queues 4");
+        createTopic("tasks --type priority --queues 4");
         createTopic("jobs --cleanup-policy compact --queues 2");
         runOk("g1", "topic alter jobs --delete-retention 3d");
         start(2);
@@ -65,6 +69,29 @@ final class TopicWithTwoCopiesTest extends GrowingCluster {
         assertThat(runForJsonField("topic describe steps --broker-group g2", "type"))
                 .isEqualTo("normal");
         assertThat(issuesOf("steps")).isEmpty();
+    }
+
+    @Test
+    void priorityTopicBesideANormalOneIsReportedUntilBothHaveTheSameLevels() throws IOException {
+        awaitCommand().untilAsserted(() -> assertThat(issuesOf("alerts")).containsExactly("PRIORITY_TOPIC_SPLIT"));
+        run("cluster status").assertOutContains("argosy topic alter --type priority --queues 4 alerts");
+        runOk("g1", apply("alerts: {ttl: 1h}"));
+        runOk("g1", "topic alter alerts --retention 10d --broker-group g2");
+        assertFails(CliExitCodes.REJECTED, apply("alerts: {type: priority}") + " --dry-run", "same number of queues");
+        assertFails(CliExitCodes.REJECTED, "topic alter alerts --queues +1 --yes", "also set the type");
+
+        runOk("g1", "topic alter --type priority --queues 4 alerts --yes");
+
+        assertThat(issuesOf("alerts")).isEmpty();
+    }
+
+    @Test
+    void differentLevelsAreReportedUntilAFileGivesTheirNumber() throws IOException {
+        awaitCommand().untilAsserted(() -> assertThat(issuesOf("tasks")).containsExactly("PRIORITY_TOPIC_SPLIT"));
+
+        runOk("g1", apply("tasks: {type: priority, queues: 4}"));
+
+        assertThat(issuesOf("tasks")).isEmpty();
     }
 
     @Test

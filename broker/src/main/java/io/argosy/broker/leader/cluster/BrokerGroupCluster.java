@@ -126,6 +126,14 @@ public final class BrokerGroupCluster {
         return isOnWith(feature, name -> true);
     }
 
+    /** Returns the lowest of this broker group's feature level and those that its peers have last reported. */
+    public int lowestFeatureLevel() {
+        return view().peers().stream()
+                .flatMap(peer -> peer.report().stream())
+                .mapToInt(report -> report.featureLevel())
+                .reduce(state.features().current(), Math::min);
+    }
+
     /** Like {@link #isOnEverywhere}, for the peers with these names. */
     public boolean isOnWith(Feature feature, Predicate<String> names) {
         return state.features().isOn(feature)

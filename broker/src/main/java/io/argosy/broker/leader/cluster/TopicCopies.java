@@ -1,7 +1,9 @@
 package io.argosy.broker.leader.cluster;
 
 import io.argosy.broker.leader.cluster.TopicSurveyor.TopicReport;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.TopicQueues;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -34,6 +36,14 @@ public record TopicCopies(
         SortedMap<String, TopicCopy> copies = new TreeMap<>();
         reports.forEach((host, report) -> report.copy().ifPresent(copy -> copies.put(host, copy)));
         return copies;
+    }
+
+    /** Returns the copy with the newest settings; empty if none has a change time. */
+    public Optional<TopicView> newestCopy() {
+        return reports.values().stream()
+                .flatMap(report -> report.topic().stream())
+                .filter(topic -> topic.changedMillis() != 0)
+                .max(Comparator.comparingLong(TopicView::changedMillis));
     }
 
     /** Returns the {@link #immovableHost} if it is absent. */

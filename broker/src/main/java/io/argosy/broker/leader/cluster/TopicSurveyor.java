@@ -78,12 +78,24 @@ public final class TopicSurveyor {
 
     /** Asks each other broker group once. Never fails. */
     public CompletableFuture<TopicCopies> survey(String topic, Optional<String> immovableHost) {
-        return survey(topic, immovableHost, /* delaysSend= */ false);
+        return members.refresh().thenCompose(others -> survey(topic, others, immovableHost, /* isHurried= */ false));
     }
 
     /** Like {@link #survey}, but waits only briefly for a broker group that is already known not to respond. */
     public CompletableFuture<TopicCopies> surveyForSend(String topic, Optional<String> immovableHost) {
-        return survey(topic, immovableHost, /* delaysSend= */ true);
+        return members.refresh().thenCompose(others -> survey(topic, others, immovableHost, /* isHurried= */ true));
+    }
+
+    /** Returns the {@link TopicCopies#newestCopy} of the other available hosts. It makes no call for a topic with one host. */
+    public CompletableFuture<Optional<TopicView>> findNewestCopy(String topic) {
+        List<String> hosts = members.nameServers().placements(topic).stream()
+                .filter(route -> route.group().available())
+                .map(route -> route.group().name())
+                .toList();
+        List<Member> others = members.list().stream()
+                .filter(member -> hosts.contains(member.name()))
+                .toList();
+        return survey(topic, others, Optional.empty(), /* isHurried= */ true).thenApply(TopicCopies::newestCopy);
     }
 
     /**
@@ -113,23 +125,22 @@ public final class TopicSurveyor {
         return copiesOf(topic, down, new TreeMap<>(), absentHost);
     }
 
-    private CompletableFuture<TopicCopies> survey(String topic, Optional<String> immovableHost, boolean delaysSend) {
-        return members.refresh().thenCompose(others -> {
-            Map<String, TopicReport> reports = new ConcurrentHashMap<>();
-            List<CompletableFuture<?>> calls = new ArrayList<>();
-            for (Member member : others) {
-                if (member.address().isPresent()) {
-                    CompletableFuture<Void> call =
-                            ask(member.name(), member.address().get(), topic, reports);
-                    if (delaysSend && members.view().isUnresponsive(member.name())) {
-                        broker.timers().schedule(PeerSurveyor.PROBE_WAIT_MAX.toNanos(), () -> call.complete(null));
-                    }
-                    calls.add(call);
+    private CompletableFuture<TopicCopies> survey(
+            String topic, List<Member> others, Optional<String> immovableHost, boolean isHurried) {
+        Map<String, TopicReport> reports = new ConcurrentHashMap<>();
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (Member member : others) {
+            if (member.address().isPresent()) {
+                CompletableFuture<Void> call =
+                        ask(member.name(), member.address().get(), topic, reports);
+                if (isHurried && members.view().isUnresponsive(member.name())) {
+                    broker.timers().schedule(PeerSurveyor.PROBE_WAIT_MAX.toNanos(), () -> call.complete(null));
                 }
+                calls.add(call);
             }
-            return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
-                    .thenApply(done -> copiesOf(topic, others, new TreeMap<>(reports), immovableHost));
-        });
+        }
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
+                .thenApply(done -> copiesOf(topic, others, new TreeMap<>(reports), immovableHost));
     }
 
     private CompletableFuture<Void> ask(String group, String address, String topic, Map<String, TopicReport> reports) {

@@ -126,7 +126,7 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     void requireNoImport() {
         others.reports().forEach((host, report) -> {
             if (report.topic().filter(TopicView::isImporting).isPresent()) {
-                throw conflictWith(host, TopicRules.importingText(name, "another broker group"));
+                throw conflictWith(host, TopicPlacementPolicy.importingText(name, "another broker group"));
             }
         });
     }
@@ -145,12 +145,22 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
         }
     }
 
+    /** The queues of a map's owner become the first partitions, and a spread topic lists its queues by the names of their hosts. */
+    void requireFirstHost(String firstOtherHost) {
+        if (firstOtherHost.compareTo(others.ownGroup()) < 0) {
+            throw conflictWith(
+                    firstOtherHost,
+                    "topic " + name
+                            + " must be pinned through its first host, or its keys would move; omit --broker-group");
+        }
+    }
+
     void requireAllHostsReachable() {
         requireReachable(others.unreachable());
     }
 
     /** Returns the steps that give all hosts the wanted type. A host with a compatible change in progress needs none. */
-    List<Step> changeTypeOfCopies(TopicCopy wanted) {
+    List<Step> changeTypeOfCopies(TopicCopy wanted, boolean isTypeRequested) {
         requireNoConflictingClaim(wanted);
         requireReachable(others.unreachable());
         int levels = wanted.type() == TopicType.PRIORITY ? wanted.queueCount() : 0;
@@ -158,6 +168,10 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
         others.reports().forEach((host, report) -> {
             TopicCopy copy = report.copy().orElse(wanted);
             if (report.claims().isEmpty() && !haveSameType(copy, wanted)) {
+                if (copy.type() != wanted.type() && !isTypeRequested) {
+                    throw conflictWith(
+                            host, "a copy of topic " + name + " is of type " + typeOf(copy) + ", so also set the type");
+                }
                 Rejection.throwIfPresent(INVALID, TopicSettingsCheck.reductionReason(name, copy.queueCount(), levels));
                 Optional<TopicType> newType =
                         copy.type() == wanted.type() ? Optional.empty() : Optional.of(wanted.type());
@@ -202,7 +216,7 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
 
     /** Returns why two broker groups cannot host these copies. Each has its own retry and dead-letter topics. */
     private Optional<String> conflict(TopicCopy wanted, TopicCopy other) {
-        if (!ResourceNames.creatableBySend(name)
+        if ((!ResourceNames.creatableBySend(name) && wanted.type() != TopicType.FIFO)
                 || wanted.partitionMap().filter(other::isPartOf).isPresent()) {
             return Optional.empty();
         }

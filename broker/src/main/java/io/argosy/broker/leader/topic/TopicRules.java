@@ -23,9 +23,9 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.OutageRemedy;
 import io.argosy.wire.route.PartitionMap;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import io.argosy.wire.text.SizeLimits;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,11 +93,6 @@ public final class TopicRules {
         return "there is no topic " + name + "; run 'argosy topic list' to list the topics";
     }
 
-    static String importingText(String name, String change) {
-        return "topic " + name + " is being copied from RocketMQ, so it cannot get " + change
-                + " before 'argosy migrate rocketmq cut-over'";
-    }
-
     /** Also applies to the reserve of a namespace. */
     public static Optional<String> reserveRangeProblem(long bytes) {
         return bytes < 0 || bytes > TopicLimits.RESERVE_BYTES_MAX
@@ -140,6 +135,9 @@ public final class TopicRules {
         if (!change.partitionGroups().isEmpty()) {
             // Each part checks its own capacity.
             requireFeature(Feature.PARTITION_MAPS);
+            if (local.isEmpty() && limits.isDraining()) {
+                copyRules().requireNoObstacleToDrain(change.pinned().copy());
+            }
         } else if (local.isEmpty()) {
             requireCapacity(settings, 0, 0);
         }
@@ -173,7 +171,9 @@ public final class TopicRules {
         TopicSettings settings = wanted.supportedAt(limits.features().current());
         TopicView topic = local.orElseThrow(() -> new Rejection(NOT_FOUND, noSuchTopicText(name)));
         if (topic.isImporting() && change.breaksImport(topic)) {
-            throw new Rejection(PRECONDITION, importingText(name, "more queues, priority levels or compaction"));
+            throw new Rejection(
+                    PRECONDITION,
+                    TopicPlacementPolicy.importingText(name, "more queues, priority levels or compaction"));
         }
 
         boolean hasMapAfterwards = planPlacement(change, topic);
@@ -237,6 +237,9 @@ public final class TopicRules {
     /** A change of the map cannot be undone, so the settings must suit the map that results. */
     private void planMap(Alter change, TopicView topic, Placement placement) {
         if (change.pins()) {
+            if (placement instanceof Placement.Spread spread) {
+                copyRules().requireFirstHost(spread.otherHosts().getFirst());
+            }
             steps.add(new TopicPlan.MapCopies(change.partitionCount(), change.partitionGroups()));
         }
         if (change.addsPartitions()) {
@@ -266,7 +269,8 @@ public final class TopicRules {
         if (rules.singleHostReason(wanted).isPresent()) {
             rules.admit(wanted);
         } else {
-            steps.addAll(rules.changeTypeOfCopies(wanted));
+            steps.addAll(
+                    rules.changeTypeOfCopies(wanted, change.settings().type().isPresent()));
         }
     }
 
@@ -332,9 +336,6 @@ public final class TopicRules {
     }
 
     private Accepted accept(TopicSettings settings, Optional<String> warning) {
-        Optional<TopicView> newestCopy = others.reports().values().stream()
-                .flatMap(report -> report.topic().stream())
-                .max(Comparator.comparingLong(TopicView::changedMillis));
-        return new Accepted(List.copyOf(steps), settings, warning, newestCopy);
+        return new Accepted(List.copyOf(steps), settings, warning, others.newestCopy());
     }
 }

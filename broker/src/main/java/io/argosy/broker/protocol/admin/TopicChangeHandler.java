@@ -19,7 +19,6 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueIndex;
-import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
@@ -56,30 +55,24 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             if (groups.size() <= 1 && call.rejectIfOverQuota(Resource.TOPIC, name)) {
                 return;
             }
-            CreateTopic command = creationOf(request, withReserveLimits(name, plan.settings()), call);
+            CreateTopic command = creationOf(request, plan, call);
             if (!groups.isEmpty()) {
                 new PartitionMapHandler(broker, clock).create(command, groups, call);
             } else if (!call.rejectIfPreconditionFails(reserveQueuesOfNewTopic(name, plan, call))) {
                 call.propose(command, TopicCommandOutcome.class, outcome -> {
-                    plan.newestCopy().ifPresent(this::copySettings);
+                    // The caller's next request finds the settings of the other copies.
+                    var _ = run(call)
+                            .copySettings(
+                                    plan.newestCopy(), broker.state().features().current());
                     return responseTo(outcome, plan);
                 });
             }
         });
     }
 
-    /**
-     * Synchronizes a new copy ahead of the caller's next request. A change of the copy would otherwise make its defaults the newest
-     * settings, which all hosts adopt. If the command fails, the periodic synchronization repeats it.
-     */
-    private void copySettings(TopicView source) {
-        new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups())
-                .toLocalCommand(source, broker.state().features().current(), clock.millis())
-                .ifPresent(command -> broker.leader().proposer().propose(command, outcome -> {}));
-    }
-
-    /** Settings that the caller has not chosen get no change time, so that they override nothing in other broker groups. */
-    private CreateTopic creationOf(CreateTopicRequest request, TopicSettings settings, AdminCall<?> call) {
+    /** Settings without a change time override nothing. Chosen settings get one, unless another copy has one. */
+    private CreateTopic creationOf(CreateTopicRequest request, Accepted plan, AdminCall<?> call) {
+        TopicSettings settings = withReserveLimits(request.getName(), plan.settings());
         boolean chosen = request.getRetentionMillis() != 0
                 || settings.whenFull().orElseThrow()
                         != broker.leader().topicDefaults().whenFullOf(request.getName())
@@ -88,7 +81,9 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 || !settings.compaction().equals(CompactionPolicy.NONE)
                 || !settings.publishSettings().equals(PublishSettings.NONE);
         long now = clock.millis();
-        long changedMillis = chosen ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, now) : 0;
+        long changedMillis = chosen && plan.newestCopy().isEmpty()
+                ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, now)
+                : 0;
         return CreateTopic.of(now, request.getName(), settings.withChangeTime(changedMillis));
     }
 

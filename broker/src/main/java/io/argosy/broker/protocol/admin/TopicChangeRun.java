@@ -12,6 +12,7 @@ import io.argosy.broker.leader.topic.TopicPlan;
 import io.argosy.broker.leader.topic.TopicPlan.Accepted;
 import io.argosy.broker.leader.topic.TopicPlan.Step;
 import io.argosy.broker.leader.topic.TopicRules;
+import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -120,7 +121,35 @@ record TopicChangeRun(
                 .map(AdminResponses::failedPrecondition)
                 .ifPresentOrElse(
                         rejected, () -> runInTurn(plan.steps(), step -> run(step, request), () -> next.accept(plan)));
-        decide(new TopicRequestDecoder(broker).decode(request, mode != Mode.REAL), runSteps);
+        var change = new TopicRequestDecoder(broker).decode(request, mode != Mode.REAL);
+        BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
+        // A tool that sets the change time has compared the hosts itself.
+        boolean mayBeOutdated =
+                request.getChangedMillis() == 0 && change.settings().hasClusterWideSettings();
+        if (mode == Mode.REAL && mayBeOutdated && cluster != null) {
+            var copied = cluster.topicSurveyor()
+                    .findNewestCopy(change.name())
+                    .thenCompose(newest -> copySettings(newest, cluster.lowestFeatureLevel()));
+            call.after(copied, _ -> decide(change, runSteps));
+        } else {
+            decide(change, runSteps);
+        }
+    }
+
+    /**
+     * Adopts the settings of another copy if they are newer. A change of this copy would otherwise make its outdated settings the
+     * newest, which all hosts adopt. If the command fails, the periodic synchronization repeats it.
+     */
+    CompletableFuture<Void> copySettings(Optional<TopicView> source, int sharedLevel) {
+        var synchronizer =
+                new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups());
+        var command = source.flatMap(copy -> synchronizer.toLocalCommand(copy, sharedLevel, clock.millis()));
+        if (command.isEmpty()) {
+            return completedFuture(null);
+        }
+        var ended = new CompletableFuture<Void>();
+        broker.leader().proposer().propose(command.get(), _ -> ended.complete(null));
+        return ended;
     }
 
     private CompletableFuture<AdminStatus> run(Step step, AlterTopicRequest request) {

@@ -64,6 +64,11 @@ public final class TopicPlacementPolicy {
                 + ShellQuoting.quoteLastArgument(topic);
     }
 
+    public static String importingText(String name, String change) {
+        return "topic " + name + " is being copied from RocketMQ, so it cannot get " + change
+                + " before 'argosy migrate rocketmq cut-over'";
+    }
+
     /**
      * Returns the broker groups in order of preference for the topic (rendezvous hashing). Each group comes first for
      * an equal share of topic names, and removing a group does not reorder the others.

@@ -10,22 +10,29 @@ import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.FeatureLevelCheck;
+import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.CreateTopicResponse;
+import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.error.Notice;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.TopicPlacementPolicy;
+import io.argosy.wire.topic.TopicSetting;
 import io.argosy.wire.topic.TopicValues;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,16 +100,14 @@ public record CreateTopic(
         List<Group> targets = targetGroups(admin, fanOut, candidates, pinned);
         fanOut.ignoreUnreachable();
         admin.requireSupported(FeatureLevelCheck.of(request(0)), targets);
-        List<Integer> shares =
-                TopicChangePlanner.initialQueueCounts(type, queueCount == null ? 0 : queueCount, targets.size());
-        List<GroupResult<CreateTopicResponse>> responses = pinned
-                        && targets.size() > 1
-                        && find(admin, targets.get(0), name).isEmpty()
+        boolean mayBeNew = (targets.size() > 1 || fanOut.hasGroupSelection())
+                && findIfPossible(admin, targets.get(0)).isEmpty();
+        if (mayBeNew && fanOut.hasGroupSelection()) {
+            requireNoEffectOnOtherHosts(admin, pinned);
+        }
+        List<GroupResult<CreateTopicResponse>> responses = mayBeNew && pinned && targets.size() > 1
                 ? createParts(admin, fanOut, targets)
-                : fanOut.applyChange(
-                        admin,
-                        targets,
-                        brokerGroup -> create(admin, brokerGroup, request(shares.get(targets.indexOf(brokerGroup)))));
+                : createCopies(admin, fanOut, targets, mayBeNew && targets.size() > 1);
         TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(responses, CreateTopicResponse::getTopic);
         if (responses.stream().map(GroupResult::response).allMatch(this::existsAsRequested)) {
             if (queueCount != null && queueCount != topic.totalQueueCount()) {
@@ -193,6 +198,70 @@ public record CreateTopic(
                 "topic " + name + " cannot span " + count + " broker groups: only " + takers.size()
                         + " can host it. Request fewer broker groups, or start more broker groups");
         return takers.subList(0, count);
+    }
+
+    /** After an error, the creation itself gets the broker's verdict. */
+    private Optional<TopicInfo> findIfPossible(AdminClient admin, Group host) {
+        return CommandFailure.emptyOnFailure(
+                _ -> true, () -> admin.forGroup(host).describeTopic(name, false).getTopic());
+    }
+
+    /** All copies share their settings and their pin. Brokers accept a copy beside an import, because a migration creates those. */
+    private void requireNoEffectOnOtherHosts(AdminClient admin, boolean pinned) {
+        var copies = new BrokerGroupFanOut(_ -> {})
+                        .query(
+                                admin,
+                                BrokerGroupChooser.availableGroups(admin.groups()),
+                                host -> findIfPossible(admin, host))
+                        .stream()
+                        .flatMap(host -> host.response().stream())
+                        .toList();
+        CommandFailure.rejectIfPresent(
+                copies.stream().anyMatch(TopicInfo::getImporting),
+                TopicPlacementPolicy.importingText(name, "another broker group"));
+        if (copies.isEmpty()) {
+            return;
+        }
+        TopicInfo existing = SettingsRequestBuilder.newestSettingsOf(copies);
+        var changes = TopicValues.of(request(0))
+                .filter((setting, value) -> setting != TopicSetting.TYPE && value != setting.valueIn(existing));
+        CommandFailure.rejectIfPresent(
+                TopicPlacementPolicy.singleHostReason(existing).isEmpty()
+                        && (pinned || !changes.equals(TopicValues.NONE)),
+                "topic " + name + " exists in another broker group with other settings, which all its hosts share. Add"
+                        + " the broker group with 'argosy topic spread', and change the settings with 'argosy topic alter'");
+    }
+
+    /** A host that rejects a dry run gets its request first, so that its audit log records the error, and no other gets a copy. */
+    private List<GroupResult<CreateTopicResponse>> createCopies(
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> hosts, boolean needsDryRun) {
+        List<Integer> shares = TopicChangePlanner.initialQueueCounts(
+                settings.getType(), queueCount == null ? 0 : queueCount, hosts.size());
+        Function<Group, CreateTopicRequest> requests = host -> request(shares.get(hosts.indexOf(host)));
+        Map<Boolean, List<Group>> byVerdict = hosts.stream()
+                .collect(Collectors.partitioningBy(
+                        host -> !needsDryRun || passesDryRun(admin, host, requests.apply(host))));
+        List<GroupResult<CreateTopicResponse>> responses = new ArrayList<>();
+        for (boolean hasPassed : List.of(false, true)) {
+            responses.addAll(fanOut.applyChange(
+                    admin,
+                    byVerdict.getOrDefault(hasPassed, List.of()),
+                    host -> create(admin, host, requests.apply(host))));
+        }
+        return responses;
+    }
+
+    private static boolean passesDryRun(AdminClient admin, Group host, CreateTopicRequest request) {
+        var topic = TopicValues.of(request)
+                .writeTo(AlterTopicRequest.newBuilder())
+                .setName(request.getName())
+                .setQueueCount(request.getQueueCount());
+        var check = CheckChangesRequest.newBuilder()
+                .addChanges(PlannedChange.newBuilder().setTopic(topic))
+                .build();
+        return CommandFailure.emptyOnFailure(_ -> true, () -> admin.request(host, stub -> stub.checkChanges(check)))
+                .filter(response -> response.getRejectionsCount() == 0)
+                .isPresent();
     }
 
     /** @param share the number of queues in one broker group; 0 for its default */
