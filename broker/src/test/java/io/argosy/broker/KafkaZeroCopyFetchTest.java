@@ -53,6 +53,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
@@ -329,5 +330,29 @@ final class KafkaZeroCopyFetchTest {
             // The limit allows for the last response to the other client, and for one that had already started.
             assertThat(responseMemory().usedBytes()).isLessThan(4L << 20);
         }
+    }
+
+    @Test
+    void shareConsumerGetsBatchesFromTheirFilesUnlessTheyAreLargerThanItsLease() throws IOException {
+        fill();
+
+        try (var session = new ShareTestSession(broker, "workers", "a", topicId)) {
+            ShareFetchResponseData single = session.fetch(1, 20_000);
+            assertThat(ShareTestSession.rangesOf(single)).containsExactly("0-0#1");
+            assertThat(ShareTestSession.partitionsOf(single)
+                            .getFirst()
+                            .records()
+                            .sizeInBytes())
+                    .isLessThan(2 * LARGE_VALUE_BYTES);
+
+            // The lease begins and ends inside a batch.
+            ShareFetchResponseData several = session.fetch(6, 20_000);
+            assertThat(ShareTestSession.rangesOf(several)).containsExactly("1-6#1");
+            var records = (MemoryRecords)
+                    ShareTestSession.partitionsOf(several).getFirst().records();
+            assertThat(records.sizeInBytes()).isEqualTo(expectedBytes(0, 0, 4).remaining());
+        }
+
+        assertThat(sentMarkers()).isNotEmpty();
     }
 }

@@ -75,8 +75,11 @@ public interface ShareSessionApi {
         /** Returns the size of a response that the client accepts, and for which the broker has memory now. */
         int bytesMax();
 
+        /** Returns whether this sink takes batches with a {@link FetchedRecordBatch#restInFile}. */
+        boolean acceptsFiles();
+
         /**
-         * Appends a copy of the batch, which is valid only during this call. It can have records that are not leased.
+         * Appends the batch, which is valid only during this call. It can have records that are not leased.
          *
          * @return false if there is no memory for it
          */

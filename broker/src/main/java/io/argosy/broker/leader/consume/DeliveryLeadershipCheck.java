@@ -60,6 +60,19 @@ final class DeliveryLeadershipCheck {
         return confirmed;
     }
 
+    /**
+     * Like {@link #confirm}, for a request that waits for a commit anyway. If its entry is proposed after this call, and thus
+     * after the leases, that commit replaces the round.
+     *
+     * @param commit completes on the event loop
+     */
+    CompletableFuture<Void> confirmDuring(CompletableFuture<Void> commit) {
+        long term = subscriptions.raftTerm();
+        CompletableFuture<Void> confirmed = proposals.commitAfter(proposals.lastNumber(), term);
+        var _ = commit.whenComplete((done, failure) -> confirmByRound(confirmed, term));
+        return confirmed;
+    }
+
     private static boolean hasRedeliveries(LeasedBatch delivery) {
         return delivery.resent()
                 || delivery.ranges().stream().anyMatch(range -> range.lease().attempt() > 1);

@@ -268,8 +268,11 @@ final class ShareFetchOperation {
     private void deliver(List<ShareLeaser.Leased> leased) {
         var loader = new ShareRecordLoader(session, context, leased, sink);
         List<CompletableFuture<?>> steps = new ArrayList<>(List.of(committed, loader.load()));
-        for (ShareLeaser.Leased each : leased) {
-            steps.add(session.service.leadershipCheck().confirm(each.batch(), lastProposalAtArrival));
+        DeliveryLeadershipCheck leadership = session.service.leadershipCheck();
+        if (committed.isDone()) {
+            leased.forEach(each -> steps.add(leadership.confirm(each.batch(), lastProposalAtArrival)));
+        } else {
+            steps.add(leadership.confirmDuring(committed));
         }
         var _ = CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
                 .whenCompleteAsync((done, failure) -> onLoaded(loader, failure == null), shared.loop()::execute);

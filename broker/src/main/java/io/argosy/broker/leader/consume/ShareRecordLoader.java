@@ -155,17 +155,42 @@ final class ShareRecordLoader {
             return true;
         }
         BatchLoader.Read read = session.reader.read(topicId, queueId, ranges, bytesLeft);
+        try {
+            return addRanges(queue, leased, ranges, read);
+        } finally {
+            neededDisk |= read.neededDisk();
+            read.releaseFiles();
+        }
+    }
+
+    private boolean addRanges(
+            QueueLoad queue, LeasedRange leased, List<ConsecutiveMessageRange> ranges, BatchLoader.Read read) {
         for (int i = 0; i < ranges.size() && !isFull; i++) {
             ConsecutiveMessageRange range = ranges.get(i);
-            Optional<MessageEntry> entry = read.entryAt(i);
-            neededDisk |= read.neededDisk();
-            if (entry.isEmpty()) {
-                return i > 0;
-            }
             if (range.baseOffset() > queue.nextOffset || range.isAborted()) {
                 findGaps(queue, queue.nextOffset);
             }
-            add(queue, range, entry.get(), leased.lease().attempt());
+            if (range.endOffset() <= queue.sentEndOffset) {
+                acquire(queue, range.baseOffset(), range.endOffset(), leased);
+                continue;
+            }
+            // A batch in a file cannot be reduced, so it must not be larger than the lease.
+            Optional<FetchedRecordBatch> batch = sink.acceptsFiles()
+                    ? read.batchInFileAt(i).filter(whole -> whole.recordCount() <= leased.count())
+                    : Optional.empty();
+            if (batch.isEmpty()) {
+                Optional<MessageEntry> entry = read.entryAt(i);
+                if (entry.isEmpty()) {
+                    return i > 0;
+                }
+                batch = entry.get().toRecordBatchFor(session.group, range, Math.max(0, bytesMax - bytes));
+            }
+            if (batch.isPresent()) {
+                add(queue, range, batch.get(), leased);
+            } else {
+                queue.skipped.add(new OffsetInterval(range.baseOffset(), range.endOffset()));
+                queue.nextOffset = range.endOffset();
+            }
         }
         return true;
     }
@@ -181,24 +206,20 @@ final class ShareRecordLoader {
         }
     }
 
-    private void add(QueueLoad queue, ConsecutiveMessageRange range, MessageEntry entry, int attempt) {
+    private void add(QueueLoad queue, ConsecutiveMessageRange range, FetchedRecordBatch batch, LeasedRange leased) {
         long first = range.baseOffset();
-        long end = range.endOffset();
-        if (end > queue.sentEndOffset) {
-            Optional<FetchedRecordBatch> visible =
-                    entry.toRecordBatchFor(session.group, range, Math.max(0, bytesMax - bytes));
-            if (visible.isEmpty()) {
-                queue.skipped.add(new OffsetInterval(first, end));
-                queue.nextOffset = end;
-                return;
-            }
-            end = Math.min(end, visible.get().endOffset());
-            if (!send(queue, visible.get().reducedTo(first, end))) {
-                isFull = true;
-                return;
-            }
+        long end = Math.min(range.endOffset(), batch.endOffset());
+        if (send(queue, batch.restInFile() == null ? batch.reducedTo(first, end) : batch)) {
+            acquire(queue, first, end, leased);
             isFull = end < range.endOffset();
+        } else {
+            isFull = true;
         }
+    }
+
+    private static void acquire(QueueLoad queue, long from, long end, LeasedRange leased) {
+        long first = from;
+        int attempt = leased.lease().attempt();
         int last = queue.acquired.size() - 1;
         if (last >= 0
                 && queue.acquired.get(last).end() == first

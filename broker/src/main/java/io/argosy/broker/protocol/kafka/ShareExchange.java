@@ -214,12 +214,18 @@ final class ShareExchange implements Completion<ShareSessionApi.Result>, ShareSe
     }
 
     @Override
+    public boolean acceptsFiles() {
+        return !call.connection().encrypted();
+    }
+
+    @Override
     public synchronized boolean add(QueueName queue, FetchedRecordBatch batch) {
         if (buffers == null || !call.tryReserveResponse(batch.sizeBytes())) {
             return false;
         }
         OutgoingBytes encoded = FetchedBatchEncoder.encode(List.of(batch), ReadCall.NO_EPOCH, call.allocator());
-        buffers.computeIfAbsent(queue, absent -> new ArrayList<>()).add(encoded.toBuffer(call.allocator()));
+        buffers.computeIfAbsent(queue, absent -> new ArrayList<>()).addAll(encoded.retainedParts());
+        encoded.release();
         return true;
     }
 
