@@ -75,7 +75,7 @@ public final class ArchiveScrubber {
     }
 
     public void savePosition() throws IOException {
-        requireJournalInStore();
+        timeline.requireJournalInStore();
         position.save(journal);
     }
 
@@ -100,7 +100,7 @@ public final class ArchiveScrubber {
                 objectsToScrub =
                         Optional.of(section.isEmpty() ? List.of() : objectsToScrubInCurrentRecord(head, section.get()));
             } catch (DamagedObjectException e) {
-                requireJournalInStore();
+                timeline.requireJournalInStore();
                 step = new ScrubStepResult(
                         0, currentSection(storedJournalHead()).map(live -> e), false);
                 objectsToScrub = Optional.of(List.of());
@@ -193,7 +193,7 @@ public final class ArchiveScrubber {
             timeline.history().read(name, block -> {});
             return new ScrubStepResult(bytes, Optional.empty(), false);
         } catch (DamagedObjectException damage) {
-            requireJournalInStore();
+            timeline.requireJournalInStore();
             JournalHead stored = storedJournalHead();
             Optional<List<ByteBuffer>> content = originals.historyFile(name);
             if (stored.seal().isPresent()
@@ -213,7 +213,7 @@ public final class ArchiveScrubber {
             journal.store().read(target.object);
             return new ScrubStepResult(bytes, Optional.empty(), false);
         } catch (DamagedObjectException damage) {
-            requireJournalInStore();
+            timeline.requireJournalInStore();
             // A sealed timeline belongs to its successor, which may be reading the object.
             JournalHead stored = storedJournalHead();
             return stored.seal().isEmpty() && target.isStillReferenced.test(stored)
@@ -254,13 +254,5 @@ public final class ArchiveScrubber {
     /** Reads the newest state without changing the writer's, which must check the records of other writers itself. */
     private JournalHead storedJournalHead() throws IOException {
         return journal.readHead(Optional.of(timeline.head())).orElseThrow();
-    }
-
-    /** Keeps an emptied or unmounted store from being reported as damaged and written to. */
-    private void requireJournalInStore() throws IOException {
-        long number = timeline.head().recordNumber();
-        if (!journal.hasRecord(number)) {
-            throw new LostJournalException(journal.layout().journalRecordKey(number));
-        }
     }
 }

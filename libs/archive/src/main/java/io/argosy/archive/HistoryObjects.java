@@ -90,13 +90,8 @@ public final class HistoryObjects {
         }
     }
 
-    /**
-     * Stores a file under the newest key, and reads it back.
-     *
-     * @param content is iterated several times, and may load each part on demand
-     */
-    public void uploadAndVerify(String name, List<ByteBuffer> content) throws IOException {
-        upload(name, content);
+    /** Reads the object under the newest key, and compares it with the file's checksum. */
+    void verify(String name) throws IOException {
         var checksum = new CRC32C();
         store.read(keyOf(name), checksum::update);
         if (!name.endsWith("-" + HexFormat.of().toHexDigits((int) checksum.getValue()))) {
@@ -173,10 +168,18 @@ public final class HistoryObjects {
         }
     }
 
-    /** Returns whether the store has any timeline of the broker group. If not, it may be the wrong store, or not mounted. */
+    /**
+     * Returns whether the store has any timeline of the broker group. If not, it may be the wrong store, or not mounted. Only a journal
+     * counts, because a writer uploads other objects to an empty mount point before it notices.
+     */
     public boolean hasTimelines() throws IOException {
-        return store.directories(groupDirectory).stream()
-                .anyMatch(name -> !directory.equals(groupDirectory + name + "/"));
+        for (String name : store.directories(groupDirectory)) {
+            String journal = groupDirectory + name + "/" + TimelineLayout.JOURNAL_DIRECTORY + "/";
+            if (!store.listWithPrefix(journal, journal, 1).isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the files that have an object of the right size under any key. */

@@ -55,6 +55,20 @@ public final class JournalWriter {
         return timeline.history();
     }
 
+    /**
+     * Stores a history file that will have no other copy, and reads it back.
+     *
+     * @param content is iterated several times, and may load each part on demand
+     * @throws LostJournalException if the file went to another place than the journal, such as an empty mount point
+     */
+    public void uploadOffloadedFile(String name, List<ByteBuffer> content) throws IOException {
+        HistoryObjects objects = history();
+        objects.upload(name, content);
+        // In this order, a directory that is mounted again after the upload fails the read.
+        timeline.requireJournalInStore();
+        objects.verify(name);
+    }
+
     Timeline timeline() {
         return timeline;
     }

@@ -72,6 +72,14 @@ public final class Timeline {
         return head();
     }
 
+    /** Detects an emptied or unmounted store, which accepts every write and seems to have lost every object. */
+    void requireJournalInStore() throws IOException {
+        long number = head().recordNumber();
+        if (!journal.hasRecord(number)) {
+            throw new LostJournalException(journal.layout().journalRecordKey(number));
+        }
+    }
+
     /** Plans a restore up to the last entry whose time is not later than the given time. */
     public RestorePlan planRestoreAt(long timeMillis) throws IOException {
         JournalHead now = head();

@@ -143,7 +143,7 @@ final class BackupScrubber implements ArchiveScrubber.RepairSource {
     @Override
     public Optional<List<ByteBuffer>> historyFile(String name) {
         try {
-            return Optional.of(new HistoryUploader(context.dependencies.state(), writer.history())
+            return Optional.of(new HistoryUploader(context.dependencies.state(), writer)
                     .read(HistoryFileName.parse(name).orElseThrow()));
         } catch (IOException | CorruptEntryException e) {
             log.info("this replica lacks the history file of a damaged backup object reason={}", e.getMessage());

@@ -54,7 +54,7 @@ final class CheckpointUploader {
     CheckpointUploader(SessionContext context, JournalWriter writer) {
         this.context = context;
         this.writer = writer;
-        this.history = new HistoryUploader(context.dependencies.state(), writer.history());
+        this.history = new HistoryUploader(context.dependencies.state(), writer);
         this.slot = new TaskSlot(context);
     }
 
@@ -158,7 +158,7 @@ final class CheckpointUploader {
             long index = context.environment.snapshots().snapshot(directory);
             HistoryObjects.writeList(
                     directory, files.stream().map(HistoryFileName::toString).toList());
-            Set<String> stored = files.isEmpty() ? Set.of() : history.objects().storedNames();
+            Set<String> stored = files.isEmpty() ? Set.of() : writer.history().storedNames();
             Deque<HistoryFileName> filesToUpload = new ArrayDeque<>(files);
             // Reading a missing file again shows whether an operator has restored its object.
             filesToUpload.removeIf(file -> stored.contains(file.toString())

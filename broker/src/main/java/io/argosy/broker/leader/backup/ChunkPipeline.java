@@ -94,7 +94,7 @@ final class ChunkPipeline {
         this.writer = writer;
         this.source = new ChunkReader(context);
         this.readTask = new TaskSlot(context);
-        this.history = new HistoryUploader(context.dependencies.state(), writer.history());
+        this.history = new HistoryUploader(context.dependencies.state(), writer);
         this.historyTask = new TaskSlot(context);
         this.lastRead = last;
         this.lastCommitNanos = context.nowNanos() - COMMIT_INTERVAL.toNanos();

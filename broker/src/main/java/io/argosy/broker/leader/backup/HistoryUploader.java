@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.backup;
 
-import io.argosy.archive.HistoryObjects;
+import io.argosy.archive.JournalWriter;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.ReplicatedState;
@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /** Copies this replica's history files to the backup. Thread-safe. */
-record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
+record HistoryUploader(ReplicatedState state, JournalWriter writer) {
 
     private static final int PART_BYTES = 256 << 10;
 
@@ -37,19 +37,20 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
 
     /** Uploads a file unless the store has it, and returns the uploaded bytes. */
     long uploadIfAbsent(HistoryFileName name) throws IOException {
-        return objects.contains(name.toString()) ? 0 : upload(name);
+        return writer.history().contains(name.toString()) ? 0 : upload(name);
     }
 
     /** Uploads a file in place of a missing or damaged object, and returns its size. */
     long upload(HistoryFileName name) throws IOException {
-        objects.upload(name.toString(), read(name));
+        writer.history().upload(name.toString(), read(name));
         return name.sizeBytes();
     }
 
     /** Uploads an offloaded file from the cache, and reads it back. */
     void offload(HistoryFileName name) throws IOException {
         HistoryDirectory cache = state.localHistory().directory().cache();
-        objects.uploadAndVerify(name.toString(), partsOf(name, (part, position) -> cache.read(name, position, part)));
+        writer.uploadOffloadedFile(
+                name.toString(), partsOf(name, (part, position) -> cache.read(name, position, part)));
     }
 
     /** Copies an offloaded file to this store under the newest key, through a temporary file. */
@@ -57,7 +58,7 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
         try (HistoryDirectory.Draft draft =
                 state.localHistory().directory().cache().newDraft()) {
             source.download(name, draft);
-            objects.uploadAndVerify(name.toString(), partsOf(name, draft::read));
+            writer.uploadOffloadedFile(name.toString(), partsOf(name, draft::read));
         }
     }
 

@@ -45,7 +45,7 @@ final class OffloadUploader {
             if (context.isClosed()) {
                 throw new CancellationException();
             }
-            new HistoryUploader(context.dependencies.state(), writer.history()).offload(upload.name);
+            new HistoryUploader(context.dependencies.state(), writer).offload(upload.name);
             upload.result.complete(null);
         } catch (IOException | RuntimeException | OutOfMemoryError | LinkageError e) {
             upload.result.completeExceptionally(e);

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.backup;
 import io.argosy.archive.ContentSink;
 import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.HistoryObjects;
+import io.argosy.archive.MissingKeyException;
 import io.argosy.broker.leader.backup.BackupEnvironment.ArchiveOpener;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
@@ -79,10 +80,10 @@ record OffloadedObjects(Archiver.Dependencies dependencies) {
             String own = ownFailure == null || ownFailure instanceof DamagedObjectException
                     ? ""
                     : "backup.url: " + TaskSlot.describe(ownFailure) + "; ";
-            throw new IOException(
-                    own + "restore.from: " + TaskSlot.describe(e)
-                            + ". If that store is permanently lost, remove restore.from and restart the brokers",
-                    e);
+            String advice = e instanceof MissingKeyException
+                    ? ""
+                    : ". If that store is permanently lost, remove restore.from and restart the brokers";
+            throw new IOException(own + "restore.from: " + TaskSlot.describe(e) + advice, e);
         }
     }
 

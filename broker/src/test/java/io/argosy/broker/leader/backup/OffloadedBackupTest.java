@@ -319,6 +319,38 @@ final class OffloadedBackupTest {
         assertThat(download(file)).isEqualTo("under the old key");
     }
 
+    /** Leaves an empty store that accepts writes, like the mount point of a directory. */
+    private void unmountStore() throws IOException {
+        for (String key : store.keys()) {
+            store.delete(key);
+        }
+    }
+
+    @Test
+    void uploadToTheMountPointOfAnUnmountedStoreFails() throws IOException {
+        enableBackup();
+        HistoryFileName file = stage("only copy");
+
+        unmountStore();
+
+        assertThat(upload(file)).isCompletedExceptionally();
+    }
+
+    @Test
+    void logEntriesInTheMountPointOfAnUnmountedStoreMakeNoObjectMissing() throws IOException {
+        enableBackup();
+        HistoryFileName file = offload("hidden");
+        unmountStore();
+        store.setFaults((operation, key) -> key.contains("/journal/") ? Fault.DROP_REQUEST : Fault.NONE);
+        commitFiles(List.of());
+        replica.runFor(SETTLE_TIME);
+        store.setFaults(FaultPolicy.NONE);
+        assertThat(store.keys()).anyMatch(key -> key.contains("/log/"));
+
+        assertThatThrownBy(() -> download(file)).hasMessageContaining("no backup of this broker group");
+        assertThat(missingFiles()).isEmpty();
+    }
+
     @Test
     void keyRotationDeletesTheOldObjectOnlyAfterTheNewOneIsIntact() throws IOException {
         enableBackup();
@@ -519,6 +551,18 @@ final class OffloadedBackupTest {
         replica.origin.setFaults(FaultPolicy.NONE);
         assertThatThrownBy(() -> download(file)).hasMessageContaining("is missing");
         assertThat(missingFiles()).containsExactly(file);
+    }
+
+    @Test
+    void copyThatLacksAKeyOfItsOriginIsNotToldToAbandonIt() throws IOException {
+        replica.keys = SampleArchive.keys();
+        HistoryFileName file = restoreAsCopy("encrypted").get(0);
+        replica.keys = ArchiveKeys.NONE;
+
+        assertThatThrownBy(() -> download(file))
+                .hasMessageContaining("is encrypted with the key")
+                .hasMessageNotContaining("remove restore.from");
+        assertThat(missingFiles()).isEmpty();
     }
 
     @Test

@@ -60,7 +60,7 @@ public final class OffloadFixture implements ScheduledTaskThread {
         this.cachedFiles = leader.state.localHistory().directory().cache();
         this.offloadStore = new Store(newArchiver().offloadStore());
         this.cache = new HistoryCache(leader.state, offloadStore, this, time::nanos);
-        store.create("g1/" + new UUID(1, 1) + "/head/1", new byte[1]);
+        store.create("g1/" + new UUID(1, 1) + "/journal/1", new byte[1]);
         leader.raft.becomeOnlyVoter();
         leader.commit(new ConfigureBackup(leader.clock.millis(), ConfigureBackup.Action.ENABLE, Duration.ofDays(1)));
         leader.commit(new SetOffloading(leader.clock.millis(), new Offloading(true, 0, 0)));
