@@ -202,9 +202,12 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         return requests.values().stream().filter(request -> request.isAwaited).count();
     }
 
-    /** Returns why a recent download has failed. */
+    /** Returns why a recent download has failed, unless its object is missing, which is no failure of the store. */
     public Optional<String> problem() {
-        return failures.values().stream()
+        MissingObjects missing = state.localHistory().missingObjects();
+        return failures.entrySet().stream()
+                .filter(failure -> missing.causeOf(failure.getKey()).isEmpty())
+                .map(Map.Entry::getValue)
                 .max(Comparator.comparingLong(Failure::atNanos))
                 .map(Failure::cause);
     }

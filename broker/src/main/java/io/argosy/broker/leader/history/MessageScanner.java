@@ -2,12 +2,15 @@ package io.argosy.broker.leader.history;
 
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.SparsePayload;
 import io.argosy.broker.state.topic.TopicView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 
@@ -29,9 +32,7 @@ public record MessageScanner(ReplicatedState state, MessageLog log) {
      * @param nextOffsets by queue ID, the offsets at which the scan begins. They are advanced past the visited messages
      */
     public void scan(TopicView topic, long[] nextOffsets, Visitor visitor) throws IOException {
-        List<SelectedRange> ranges = new RangeSelector(state.queues())
-                .fromOffsets(topic, nextOffsets, Long.MAX_VALUE, BYTES_MAX)
-                .ranges();
+        List<SelectedRange> ranges = select(topic, nextOffsets);
         try (var payloads = new PayloadSorter(
                 ranges, state.queues(), log, state.localHistory().directory())) {
             while (payloads.hasUnreadEntries()) {
@@ -46,6 +47,31 @@ public record MessageScanner(ReplicatedState state, MessageLog log) {
                 nextOffsets[selected.queueId()] = range.endOffset();
             }
         }
+    }
+
+    /** Selects an offloaded extent alone. A scan that needs more files than the cache holds would download them more than once. */
+    private List<SelectedRange> select(TopicView topic, long[] nextOffsets) {
+        QueueIndex queues = state.queues();
+        int topicId = topic.topicId();
+        for (int id = 0; id < nextOffsets.length; id++) {
+            int queueId = id;
+            long from = Math.max(nextOffsets[queueId], queues.minOffset(topicId, queueId));
+            HistoryExtent extent =
+                    state.history().offloadedExtentAt(topicId, queueId, from).orElse(null);
+            if (extent != null) {
+                List<SelectedRange> ranges = new ArrayList<>();
+                queues.visitStoredRanges(
+                        topicId,
+                        queueId,
+                        from,
+                        extent.endOffset(),
+                        range -> ranges.add(new SelectedRange(topic, queueId, range)));
+                return ranges;
+            }
+        }
+        return new RangeSelector(queues)
+                .fromOffsets(topic, nextOffsets, Long.MAX_VALUE, BYTES_MAX)
+                .ranges();
     }
 
     private static void visit(SelectedRange selected, MessageEntry batch, long[] nextOffsets, Visitor visitor)

@@ -107,6 +107,29 @@ class HistoryCacheTest {
     }
 
     @Test
+    void scanOfMoreFilesThanTheCacheHoldsDownloadsEachOnce() throws IOException {
+        offloadFiles(6);
+        offload.limitToFiles(2);
+        var scanner = new MessageScanner(leader.state, leader.messageLog);
+        long[] nextOffsets = {0};
+        List<Long> visited = new ArrayList<>();
+
+        for (int attempt = 0; attempt < 20; attempt++) {
+            try {
+                scanner.scan(
+                        leader.topics.topic(TOPIC).orElseThrow(),
+                        nextOffsets,
+                        (queueId, offset, message) -> visited.add(offset));
+            } catch (FileNotCachedException _) {
+                offload.advance(Duration.ofSeconds(2));
+            }
+        }
+
+        assertThat(visited).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
+        assertThat(offload.downloads).doesNotHaveDuplicates();
+    }
+
+    @Test
     void readersOfOneFileShareItsDownload() throws IOException {
         offloadFiles(1);
         offload.limitToFiles(4);
@@ -305,6 +328,7 @@ class HistoryCacheTest {
 
         assertThat(other).isCompleted();
         assertThatThrownBy(missing::join).hasMessageContaining("topic orders, queue 0, offsets 0 to 0");
+        assertThat(cache.problem()).as("the store works").isEmpty();
 
         offload.store.create(key, object);
         assertThatThrownBy(() -> read(0, TOPIC)).isExactlyInstanceOf(CorruptEntryException.class);
