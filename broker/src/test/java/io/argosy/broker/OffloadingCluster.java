@@ -31,6 +31,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 
 /** A broker group with small disks, whose backup is in a directory, and one topic that keeps its messages for a year. */
@@ -90,6 +91,23 @@ final class OffloadingCluster implements AutoCloseable {
         assertOk(change(Action.ENABLE));
         await().atMost(TIMEOUT).until(() -> leader().archiver().status().getState() == BackupInfo.State.ARCHIVING);
         return this;
+    }
+
+    /** Creates another topic with one queue, and returns its ID. */
+    int createTopic(CreateTopicRequest.Builder topic) throws Exception {
+        assertOk(admin().createTopic(topic.setQueueCount(1).build()).getStatus());
+        await().atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> !client.queues(topic.getName()).isEmpty());
+        return leader().state().topics().topic(topic.getName()).orElseThrow().topicId();
+    }
+
+    /** Advances the leader's clock meanwhile, so that the periodic rounds of retention are due at once. */
+    void awaitRetention(Callable<Boolean> isDone) {
+        await().atMost(TIMEOUT).until(() -> {
+            cluster.broker(cluster.awaitLeader()).advanceTime(Duration.ofSeconds(10));
+            return isDone.call();
+        });
     }
 
     AdminGrpc.AdminBlockingStub admin() throws Exception {

@@ -10,12 +10,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.LocalHistory;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.client.Compression;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
+import io.argosy.client.SimpleConsumer;
 import io.argosy.proto.v1.ChangeBackupRequest;
 import io.argosy.proto.v1.ChangeBackupRequest.Action;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.TruncateTopicRequest;
+import io.argosy.proto.v1.UndeleteRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -190,6 +199,70 @@ final class OffloadingClusterTest {
                 assertThat(group.status().getOffloadedBytes()).isLessThan(limitBytes * 3 / 4);
             });
             assertThat(group.leader().historyCache().downloadedBytes()).isZero();
+        }
+    }
+
+    @Test
+    void aDeletedCompactedTopicLeavesTheDiskUntilItIsRestored() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1);
+                Producer producer =
+                        group.client.producer().compression(Compression.NONE).build()) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            int topicId = group.createTopic(BrokerFixtures.compactedTopicRequest("table", 1));
+            producer.send(
+                    Message.builder("table", new byte[BODY_BYTES]).keys("key").build());
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            LocalHistory local = group.leader().state().localHistory();
+            assertThat(local.sizeBytes()).isPositive();
+
+            var deletion = DeleteTopicRequest.newBuilder().setName("table");
+            assertOk(group.admin().deleteTopic(deletion.build()).getStatus());
+            group.awaitRetention(() -> local.sizeBytes() == 0);
+
+            group.emptyCache();
+            var restore = UndeleteRequest.newBuilder().setName("table").setId(topicId);
+            assertOk(group.admin().undeleteTopic(restore.build()).getStatus());
+            group.awaitRetention(() -> !group.manifest().fileSet().hasOffloaded(topicId));
+            assertThat(local.sizeBytes()).isGreaterThan(BODY_BYTES);
+        }
+    }
+
+    @Test
+    void anUnacknowledgedMessageOutlastsAnOutageAndIsThenDeadLettered() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1);
+                Producer producer = group.client.producer().build()) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            var brief = CreateTopicRequest.newBuilder()
+                    .setRetentionMillis(Duration.ofHours(1).toMillis());
+            int unreadId = group.createTopic(brief.setName("unread"));
+            int deliveredId = group.createTopic(brief.setName("delivered"));
+            producer.send(Message.of("unread", new byte[1]));
+            producer.send(Message.of("delivered", new byte[1]));
+            try (SimpleConsumer consumer = group.client
+                    .simpleConsumer("billing")
+                    .subscribe("delivered")
+                    .build()) {
+                assertThat(consumer.receive(1, Duration.ofMinutes(10))).hasSize(1);
+            }
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            group.emptyCache();
+            ReplicatedState state = group.leader().state();
+
+            Path unmounted = Files.move(group.store, directory.resolve("unmounted"));
+            Files.createFile(group.store);
+            group.cluster.broker(1).advanceTime(Duration.ofHours(2));
+            await().atMost(TIMEOUT).until(() -> state.queues().minOffset(unreadId, 0) == 1);
+            assertThat(state.queues().minOffset(deliveredId, 0)).isZero();
+
+            Files.delete(group.store);
+            Files.move(unmounted, group.store);
+            group.cluster.broker(1).advanceTime(Duration.ofHours(1));
+            await().atMost(TIMEOUT).until(() -> state.queues().minOffset(deliveredId, 0) == 1);
+            int deadLettersId =
+                    state.topics().topic("%DLQ%billing").orElseThrow().topicId();
+            assertThat(state.queues().maxOffset(deadLettersId, 0)).isOne();
         }
     }
 }

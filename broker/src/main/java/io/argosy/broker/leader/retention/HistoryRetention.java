@@ -13,6 +13,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.history.DropHistoryFile;
@@ -24,6 +25,7 @@ import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -364,9 +366,36 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     if (hasChangedTopic(offsets) || (cause == DeleteBefore.Cause.SPACE && hasNewlyProtectedTopic())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
-                    return deletions.propose(offsets, cause);
+                    return deletions.propose(withoutQueuesAwaitingDownload(offsets, losses), cause);
                 })
                 .thenRun(() -> measure(check));
+    }
+
+    /** Omits the queues with a message that was not dead-lettered because the store has not supplied it. A later round tries again. */
+    private List<StartOffset> withoutQueuesAwaitingDownload(
+            List<StartOffset> offsets, Map<GroupQueueKey, Long> losses) {
+        List<StartOffset> remaining = new ArrayList<>(offsets);
+        losses.forEach((queue, firstRetained) -> {
+            int topicId = queue.topicId();
+            int queueId = queue.queueId();
+            long unacked = state.consumerGroups().nextUnacked(queue, queues.minOffset(topicId, queueId));
+            if (unacked < firstRetained && awaitsDownload(topicId, queueId, unacked)) {
+                remaining.removeIf(start -> start.topicId() == topicId && start.queueId() == queueId);
+            }
+        });
+        return remaining;
+    }
+
+    private boolean awaitsDownload(int topicId, int queueId, long offset) {
+        try {
+            if (state.history().offloadedExtentAt(topicId, queueId, offset).isPresent()) {
+                var _ = queues.historyReader().read(topicId, queueId, offset, offset + 1, 0);
+            }
+            return false;
+        } catch (CorruptEntryException e) {
+            // A missing object must not prevent its own deletion.
+            return e instanceof FileNotCachedException;
+        }
     }
 
     private boolean hasChangedTopic(List<StartOffset> offsets) {

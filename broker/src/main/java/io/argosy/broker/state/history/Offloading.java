@@ -24,9 +24,12 @@ public record Offloading(boolean enabled, long limitBytes, long localLogBytes) {
     /** Stands for no limit. The sum of a few such sizes does not overflow. */
     private static final long UNLIMITED_BYTES = 1L << 60;
 
-    /** Returns whether a topic's messages are offloaded. Each compaction would download and upload a compacted topic. */
+    /**
+     * Returns whether a topic's messages are offloaded. Each compaction would download and upload a compacted topic. A deleted one is not
+     * compacted, and must leave the disks, because it counts against no share and the local limit deletes nothing.
+     */
     public static boolean appliesTo(TopicView topic) {
-        return !topic.isCompacted();
+        return !topic.isCompacted() || topic.isDeleted();
     }
 
     /** Returns the limit for local and offloaded messages together, given the size that the replicas can hold. */
