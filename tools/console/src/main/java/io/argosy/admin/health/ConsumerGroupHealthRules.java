@@ -245,6 +245,15 @@ public final class ConsumerGroupHealthRules {
                         "Lower that consumer's prefetch limit and restart it (Argosy Java client: cache; RocketMQ:"
                                 + " setMaxCacheMessageCount). " + next,
                         details.put("holder", holder.clientId()).put("held", holder.messages())))
+                .or(() -> measurements
+                        .unheldBacklog()
+                        .map(unheld -> issue(
+                                kind,
+                                text + " The lag includes " + formatCount(unheld, "delivered message")
+                                        + " that no consumer holds.",
+                                "Such messages usually wait for a retry, or for space in the dead-letter queue."
+                                        + " To check the space: argosy topic list --sort stored",
+                                details.put("unheld", unheld))))
                 .orElseGet(() -> issue(kind, text, next, details));
     }
 

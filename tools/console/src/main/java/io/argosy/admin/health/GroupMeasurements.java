@@ -1,6 +1,7 @@
 package io.argosy.admin.health;
 
 import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.GroupQueueInfo;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,6 +28,9 @@ public record GroupMeasurements(
         double measuredSeconds,
         List<DisconnectedConsumer> disconnectedConsumers,
         Optional<DescribeGroupResponse> description) {
+
+    /** A broker lists no more consumers that hold messages. */
+    private static final int LISTED_HOLDERS_MAX = 20;
 
     /** The furthest into the future that lag is predicted, because current rates say little about later times. */
     private static final double FORECAST_SECONDS = 24 * 3600;
@@ -106,6 +110,24 @@ public record GroupMeasurements(
                 .map(entry -> new BacklogHolder(entry.getKey(), entry.getValue()))
                 .max(Comparator.comparingLong(BacklogHolder::messages))
                 .filter(holder -> stats.clientCount() > 0 && holder.messages() > threshold);
+    }
+
+    /** Returns how many messages in flight no consumer holds, if they are more than half of the backlog of connected consumers. */
+    Optional<Long> unheldBacklog() {
+        return description
+                .filter(group -> stats.clientCount() > 0 && group.getInFlightByClientCount() < LISTED_HOLDERS_MAX)
+                .map(GroupMeasurements::countUnheld)
+                .filter(unheld -> unheld > stats.subscribedBacklog().lag() / 2);
+    }
+
+    private static long countUnheld(DescribeGroupResponse group) {
+        long inFlight = group.getQueuesList().stream()
+                .mapToLong(GroupQueueInfo::getInFlight)
+                .sum();
+        return inFlight
+                - group.getInFlightByClientMap().values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum();
     }
 
     public long lag() {

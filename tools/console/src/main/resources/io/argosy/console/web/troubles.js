@@ -4,7 +4,8 @@ import { L, clock, commandLine, duration, lang, localizeTimes, n, positional, ra
 
 const argosy = (...words) => commandLine(['argosy', ...words]);
 const holder = t => (t.holder ? `消费者 ${t.holder} 持有 ${n(t.held)} 条消息，其他消费者无法接收：请调低它的预取上限并重启（Argosy Java 客户端：cache；RocketMQ：setMaxCacheMessageCount）。` : '');
-const unread = t => `堆积 ${n(t.lag)} 条消息，最早的已有 ${duration(t.lagSeconds)}。${holder(t)}`;
+const unheld = t => (t.unheld ? `其中 ${n(t.unheld)} 条不在任何消费者手中，通常在等待重试，或等待死信队列有空间：${argosy('topic', 'list', '--sort', 'stored')} 会显示空间。` : '');
+const unread = t => `堆积 ${n(t.lag)} 条消息，最早的已有 ${duration(t.lagSeconds)}。${holder(t)}${unheld(t)}`;
 const pace = value => (value > 0 && value <= 0.5 ? `每 ${duration(1 / value)}处理 1 条` : `每秒处理 ${rate(value)} 条`);
 const rates = t => `${pace(t.taking)}，${t.arriving ? `每秒到达 ${rate(t.arriving)} 条` : '没有新消息到达'}。`;
 const reasons = t => `${argosy('dlq', 'reasons', ...positional(t.thing))} 会给出原因。修复后运行 ${argosy('dlq', 'redrive', '--only-this-group', ...positional(t.thing))}`;

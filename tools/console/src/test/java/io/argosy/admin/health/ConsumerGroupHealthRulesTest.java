@@ -120,6 +120,33 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
+    void backlogThatNoConsumerHoldsIsNotBlamedOnProcessing() {
+        row.put("lag", 120);
+        description.putArray("queues").addObject().put("inFlight", 118);
+        ObjectNode held = description.putObject("inFlightByClient").put("worker", 2);
+
+        HealthIssue issue = explain(withRates(0, 0)).get(0);
+
+        assertThat(issue.description()).contains("116 delivered messages that no consumer holds");
+        assertThat(issue.suggestedFix()).contains("dead-letter queue").doesNotContain("process");
+        assertThat(issue.details().path("unheld").asLong()).isEqualTo(116);
+        held.put("worker", 58);
+        assertThat(explain(withRates(0, 0)).get(0).details().has("unheld")).isFalse();
+    }
+
+    @Test
+    void messagesOfUnlistedConsumersAreNotReportedAsUnheld() {
+        row.put("lag", 120);
+        description.putArray("queues").addObject().put("inFlight", 120);
+        ObjectNode held = description.putObject("inFlightByClient");
+        for (int i = 0; i < 20; i++) {
+            held.put("worker-" + i, 1);
+        }
+
+        assertThat(explain(withRates(0, 0)).get(0).details().has("unheld")).isFalse();
+    }
+
+    @Test
     void failureOfAllDeliveriesIsReportedAsTheOnlyIssue() {
         ObjectNode orders = addTopic(row, "orders", 5_000, 600, true)
                 .put("failing", 40)

@@ -81,6 +81,9 @@ public final class Samples {
                 .properties()
                 .forEach(held ->
                         group.putInFlightByClient(held.getKey(), held.getValue().asLong()));
+        for (JsonNode queue : json.path("queues")) {
+            group.addQueuesBuilder().setInFlight(queue.path("inFlight").asLong());
+        }
         for (JsonNode failure : json.path("failures")) {
             group.addFailuresBuilder()
                     .setTopic(failure.path("topic").asText())
