@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -548,6 +549,45 @@ class ConsumeServiceTest {
         commitProposals();
 
         assertThat(received.notLeader).isTrue();
+    }
+
+    @Test
+    void commitThatIsProposedAfterTheLeasesReplacesTheQuorumRound() {
+        int rounds = f.raft.readCount();
+        var commit = new CompletableFuture<Void>();
+        CompletableFuture<Void> confirmed = newLeadershipCheck().confirmDuring(commit);
+        proposeWithoutCommit();
+        assertThat(confirmed).isNotDone();
+
+        commitProposals();
+        commit.complete(null);
+
+        assertThat(confirmed).isCompleted();
+        assertThat(f.raft.readCount()).isEqualTo(rounds);
+    }
+
+    @Test
+    void commitThatIsProposedBeforeTheLeasesDoesNotReplaceTheQuorumRound() {
+        proposeWithoutCommit();
+        var commit = new CompletableFuture<Void>();
+        CompletableFuture<Void> confirmed = newLeadershipCheck().confirmDuring(commit);
+        f.raft.pauseReads();
+
+        commitProposals();
+        commit.complete(null);
+        f.loop.runUntilIdle();
+
+        assertThat(confirmed).isNotDone();
+        f.raft.resumeReads();
+        f.loop.runUntilIdle();
+        assertThat(confirmed).isCompleted();
+    }
+
+    private DeliveryLeadershipCheck newLeadershipCheck() {
+        return new DeliveryLeadershipCheck(
+                f.consumeService.dependencies().proposer().proposals(),
+                f.consumeService.progress().subscriptions(),
+                f.loop);
     }
 
     private void proposeWithoutCommit() {
