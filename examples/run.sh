@@ -11,6 +11,7 @@ if [ ! -f "$programs/${1:-}.java" ]; then
   exit 2
 fi
 . scripts/toolchain.sh
+. scripts/jvm.sh
 ensure_toolchain
 if [ ! -f tools/cli/target/argosy-cli/built ]; then
   . scripts/build.sh
@@ -18,5 +19,6 @@ if [ ! -f tools/cli/target/argosy-cli/built ]; then
 fi
 example=$programs/$1.java
 shift
-exec "$(jdk_java)" -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/argosy/cli/logback.xml \
+# shellcheck disable=SC2046
+exec "$(jdk_java)" -XX:TieredStopAtLevel=1 $(native_access_flags) -Dlogback.configurationFile=io/argosy/cli/logback.xml \
   -cp 'tools/cli/target/argosy-cli/lib/*' "$example" "$@"

@@ -105,6 +105,9 @@ huge_pages_flag() {
   if grep -qs '\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled; then echo "-XX:+UseTransparentHugePages"; fi
 }
 
+# Netty, RocksDB and protobuf use APIs that cause warnings, and that later JDKs will forbid.
+native_access_flags() { echo "--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"; }
+
 # jvm_flags COMMAND, after find_java: COMMAND is the first word after argosy.
 jvm_flags() {
   case $1 in
@@ -146,8 +149,7 @@ jvm_flags() {
   esac
   # gRPC puts each certificate's key into an in-memory key store. Stretching that store's password would dominate a short command.
   echo "-Dkeystore.pkcs12.keyPbeIterationCount=1"
-  # Netty and protobuf use APIs that cause warnings, and that later JDKs will forbid.
-  echo "--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
+  native_access_flags
   # An unusable class archive is harmless, so its warnings must not appear on standard output.
   echo "-Xlog:cds=off -Xlog:cds+dynamic=off -Xlog:aot=off"
   # Java 25 and 26 store machine code in the archive and run it without checking the CPU (JDK-8388703), so an archive

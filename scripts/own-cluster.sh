@@ -82,8 +82,8 @@ run_on_own_cluster() {
   trap 'exit 130' INT
   trap 'exit 143' TERM
   # The RocketMQ gRPC client writes its log under the user's home directory.
-  # shellcheck disable=SC2086
-  setsid "$java" -XX:+UseSerialGC -Xmx1g ${JAVA_OPTS:-} -Drocketmq.log.level=WARN -Duser.home="$(cd "$own_dir" && pwd)" \
+  # shellcheck disable=SC2046,SC2086
+  setsid "$java" -XX:+UseSerialGC -Xmx1g $(native_access_flags) ${JAVA_OPTS:-} -Drocketmq.log.level=WARN -Duser.home="$(cd "$own_dir" && pwd)" \
     -Dlogback.configurationFile="$PWD/$chaos_logback" -cp "$chaos_classes" "io.argosy.chaos.$main" \
     --home "$PWD" --dir "$own_dir" --base-port "$own_base_port" "$@" &
   own_process=$!

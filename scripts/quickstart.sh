@@ -45,7 +45,7 @@ java=$(jdk_java)
 result=0
 # The client ends before the optimizing compiler would pay, and leaves that CPU time to the servers.
 # shellcheck disable=SC2046
-"$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms256m -Xmx512m -XX:MetaspaceSize=128m $(huge_pages_flag) \
+"$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms256m -Xmx512m -XX:MetaspaceSize=128m $(huge_pages_flag) $(native_access_flags) \
   -Drocketmq.log.level=WARN -Duser.home="$(cd "$dir" && pwd)" \
   -cp "chaos-tests/target/chaos/lib/*:chaos-tests/target/classes" io.argosy.chaos.Quickstart \
   --home "$PWD" --dir "$dir" --base-port "${base_port:-0}" --messages "$messages" || result=$?

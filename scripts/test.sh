@@ -96,8 +96,7 @@ run_with_launcher() {
   # shellcheck disable=SC2046
   (cd "$1" && exec "$(jdk_java)" -ea -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m $(huge_pages_flag) \
     -XX:MetaspaceSize=256m -Xms512m -Xmx2g -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
-    --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
-    -Dkeystore.pkcs12.keyPbeIterationCount=1 -Djunit.jupiter.extensions.autodetection.enabled=true \
+    $(native_access_flags) -Dkeystore.pkcs12.keyPbeIterationCount=1 -Djunit.jupiter.extensions.autodetection.enabled=true \
     -Djunit.jupiter.execution.timeout.default=15m -Drocketmq.log.level=WARN "-Drocketmq.log.root=$PWD/target/official-client" \
     "${settings[@]}" \
     -cp "$classpath" org.junit.platform.console.ConsoleLauncher execute --disable-banner --disable-ansi-colors \
