@@ -292,29 +292,29 @@ public final class MembershipAgent implements AutoCloseable {
     private Duration perform(MembershipStep step)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         int self = config.replica();
-        switch (step) {
+        return switch (step) {
             case MembershipStep.None _ -> {
                 notVoterReason = Optional.empty();
-                return POLL_INTERVAL;
+                yield POLL_INTERVAL;
             }
             case MembershipStep.Wait wait -> {
                 reportStatus(wait.reason(), false);
-                return POLL_INTERVAL;
+                yield POLL_INTERVAL;
             }
             case MembershipStep.Blocked blocked -> {
                 reportStatus(blocked.reason(), true);
-                return RETRY_INTERVAL;
+                yield RETRY_INTERVAL;
             }
             case MembershipStep.Bootstrap _ -> {
                 reportStatus("all hosts are empty: creating the broker group", false);
                 raft.bootstrap().get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-                return Duration.ZERO;
+                yield Duration.ZERO;
             }
             case MembershipStep.FinishBootstrap finish -> {
                 reportStatus("finishing the creation of the broker group", false);
                 raft.finishBootstrap(new ReplicaId(finish.sourceHostSlot()))
                         .get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-                return Duration.ZERO;
+                yield Duration.ZERO;
             }
             case MembershipStep.ChangeId change -> {
                 idFile.write(change.id());
@@ -322,24 +322,20 @@ public final class MembershipAgent implements AutoCloseable {
                         "this data directory cannot be replica " + self + ": restarting as replica " + change.id(),
                         true);
                 replicaIdChanged.complete(null);
-                return Duration.ZERO;
+                yield Duration.ZERO;
             }
-            case MembershipStep.Join join -> {
-                return requestChange(
-                        join.leaderHostSlot(), "add replica " + self + " as a learner", addLearnerRequest());
-            }
-            case MembershipStep.Remove remove -> {
-                return requestChange(
+            case MembershipStep.Join join ->
+                requestChange(join.leaderHostSlot(), "add replica " + self + " as a learner", addLearnerRequest());
+            case MembershipStep.Remove remove ->
+                requestChange(
                         remove.leaderHostSlot(),
                         "remove replica " + remove.id() + ", which replica " + self + " replaces",
                         ChangeMembershipRequest.newBuilder().setRemoveId(remove.id()));
-            }
-            case MembershipStep.Promote promote -> {
-                return requestChange(
+            case MembershipStep.Promote promote ->
+                requestChange(
                         promote.leaderHostSlot(),
                         "make replica " + self + " a voter",
                         ChangeMembershipRequest.newBuilder().setPromoteId(self));
-            }
             case MembershipStep.DrainSource drain -> {
                 int source = hosts.ownHostSlot();
                 var transfer =
@@ -350,9 +346,9 @@ public final class MembershipAgent implements AutoCloseable {
                         : call(source, AdminGrpc.getDrainMethod(), DrainRequest.getDefaultInstance())
                                 .getStatus();
                 reportStatus(("draining the old replica. " + status.getMessage()).strip(), false);
-                return POLL_INTERVAL;
+                yield POLL_INTERVAL;
             }
-        }
+        };
     }
 
     private ChangeMembershipRequest.Builder addLearnerRequest() {

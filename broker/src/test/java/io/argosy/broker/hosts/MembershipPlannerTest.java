@@ -282,25 +282,21 @@ final class MembershipPlannerTest {
         ReplicaReport own = hosts.get(slot - 1).orElseThrow();
         boolean allEmpty = hosts.stream()
                 .allMatch(host -> host.isPresent() && host.get().group().isEmpty());
-        switch (step) {
-            case Bootstrap _ -> {
-                return allEmpty && bootstrapPermitted && own.id() == 1;
-            }
-            case FinishBootstrap finish -> {
-                return own.group().isEmpty()
+        return switch (step) {
+            case Bootstrap _ -> allEmpty && bootstrapPermitted && own.id() == 1;
+            case FinishBootstrap finish ->
+                own.group().isEmpty()
                         && groupViewAtHost(hosts, finish.sourceHostSlot())
                                 .memberByStoreUuid(own.storeId())
                                 .isPresent();
-            }
-            case ChangeId change -> {
-                return own.wasNeverMember()
+            case ChangeId change ->
+                own.wasNeverMember()
                         && change.id() != own.id()
                         && HostList.hostSlotOf(change.id()) == slot
                         && (change.id() != slot || allEmpty);
-            }
             case Join join -> {
                 GroupView leader = groupViewAtHost(hosts, join.leaderHostSlot());
-                return leader.leading()
+                yield leader.leading()
                         && !leader.retiredIds().contains(own.id())
                         && leader.members().stream()
                                 .noneMatch(m -> m.storeId().equals(own.storeId())
@@ -308,7 +304,7 @@ final class MembershipPlannerTest {
             }
             case Remove remove -> {
                 GroupView leader = groupViewAtHost(hosts, remove.leaderHostSlot());
-                return leader.leading()
+                yield leader.leading()
                         && HostList.hostSlotOf(remove.id()) == slot
                         && remove.id() < own.id()
                         && leader.memberByStoreUuid(own.storeId())
@@ -317,16 +313,14 @@ final class MembershipPlannerTest {
             }
             case Promote promote -> {
                 GroupView leader = groupViewAtHost(hosts, promote.leaderHostSlot());
-                return leader.leading()
+                yield leader.leading()
                         && leader.members().stream()
                                 .filter(m -> HostList.hostSlotOf(m.id()) == slot)
                                 .toList()
                                 .equals(List.of(new Member(own.id(), own.storeId(), false, true)));
             }
-            default -> {
-                return true;
-            }
-        }
+            default -> true;
+        };
     }
 
     private static GroupView groupViewAtHost(List<Optional<ReplicaReport>> hosts, int slot) {

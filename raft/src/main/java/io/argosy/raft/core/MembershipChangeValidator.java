@@ -43,25 +43,17 @@ final class MembershipChangeValidator {
 
     ValidationResult validate(MembershipChange change, Membership now, long nowNanos) {
         try {
-            switch (change) {
-                case MembershipChange.AddLearner add -> {
-                    return validateAddition(add.member(), now);
-                }
-                case MembershipChange.Promote promote -> {
-                    return validatePromotion(promote.id(), now, nowNanos);
-                }
-                case MembershipChange.Remove remove -> {
-                    return validateRemoval(remove.id(), now, nowNanos);
-                }
-                case MembershipChange.SetPriority prioritise -> {
-                    return now.member(prioritise.id()).isEmpty()
+            return switch (change) {
+                case MembershipChange.AddLearner add -> validateAddition(add.member(), now);
+                case MembershipChange.Promote promote -> validatePromotion(promote.id(), now, nowNanos);
+                case MembershipChange.Remove remove -> validateRemoval(remove.id(), now, nowNanos);
+                case MembershipChange.SetPriority prioritise ->
+                    now.member(prioritise.id()).isEmpty()
                             ? denyUnknownReplica(prioritise.id(), now)
                             : new ValidationResult.Allowed(now.withPriority(prioritise.id(), prioritise.priority()));
-                }
-                case MembershipChange.ChangeFlush changeFlush -> {
-                    return new ValidationResult.Allowed(now.withFlushMode(changeFlush.flush()));
-                }
-            }
+                case MembershipChange.ChangeFlush changeFlush ->
+                    new ValidationResult.Allowed(now.withFlushMode(changeFlush.flush()));
+            };
         } catch (IllegalArgumentException e) {
             return deny(Reason.TOO_LARGE, String.valueOf(e.getMessage()));
         }

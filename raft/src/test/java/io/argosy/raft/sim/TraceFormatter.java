@@ -25,29 +25,18 @@ final class TraceFormatter {
 
     /** Anything that a trace may hold; what has no words of its own says itself what it is. */
     static String formatEvent(Object event) {
-        switch (event) {
-            case RaftMessage message -> {
-                return formatMessage(message);
-            }
-            case RoleChange change -> {
-                return formatRoleChange(change);
-            }
-            case HardState state -> {
-                return "term " + state.term()
+        return switch (event) {
+            case RaftMessage message -> formatMessage(message);
+            case RoleChange change -> formatRoleChange(change);
+            case HardState state ->
+                "term " + state.term()
                         + state.votedFor()
                                 .map(id -> ", voted for " + formatReplica(id))
                                 .orElse(", has not voted");
-            }
-            case RaftAdminResult result -> {
-                return formatResult(result);
-            }
-            case Throwable failure -> {
-                return String.valueOf(failure.getMessage());
-            }
-            default -> {
-                return String.valueOf(event);
-            }
-        }
+            case RaftAdminResult result -> formatResult(result);
+            case Throwable failure -> String.valueOf(failure.getMessage());
+            default -> String.valueOf(event);
+        };
     }
 
     static String formatReplica(ReplicaId id) {
@@ -55,62 +44,53 @@ final class TraceFormatter {
     }
 
     private static String formatMessage(RaftMessage message) {
-        switch (message) {
-            case VoteRequest m -> {
-                return (m.preVote() ? "would you vote for me in term " : "vote for me in term ") + m.term()
+        return switch (message) {
+            case VoteRequest m ->
+                (m.preVote() ? "would you vote for me in term " : "vote for me in term ") + m.term()
                         + ", my log ends with " + formatEntry(m.lastIndex(), m.lastTerm())
                         + (m.leadershipTransfer() ? ", the leader asked me to" : "")
                         + (m.leaderLost() ? ", the leader has died" : "")
                         + (m.backfilling() ? ", I lack messages" : "")
                         + (m.discardsLostEntries() ? ", no replica has more entries" : "");
-            }
             case VoteResponse m -> {
                 String vote = m.preVote() ? "would vote" : "votes";
-                return m.granted()
+                yield m.granted()
                         ? "yes, " + vote + " in term " + m.term()
                         : "no, " + vote + " not, is in term " + m.term() + ": " + lowerCaseName(m.rejection());
             }
-            case AppendRequest m -> {
-                return formatEntries(m.entries()) + " after " + formatEntry(m.prevIndex(), m.prevTerm())
+            case AppendRequest m ->
+                formatEntries(m.entries()) + " after " + formatEntry(m.prevIndex(), m.prevTerm())
                         + ", committed up to " + m.commitIndex() + ", leader of term " + m.term() + ", session "
                         + m.session();
-            }
             case AppendResponse m -> {
                 String outcome = m.rejected()
                         ? "refused after entry " + m.index() + ", may agree up to "
                                 + formatEntry(m.hintIndex(), m.hintTerm())
                         : "has entries up to " + m.index();
-                return outcome + ", applied up to " + m.appliedIndex() + ", term " + m.term() + ", session "
+                yield outcome + ", applied up to " + m.appliedIndex() + ", term " + m.term() + ", session "
                         + m.session() + (m.diskSlow() ? ", disk slow" : "");
             }
-            case Heartbeat m -> {
-                return "heartbeat, committed up to " + m.commitIndex() + ", leader of term " + m.term()
+            case Heartbeat m ->
+                "heartbeat, committed up to " + m.commitIndex() + ", leader of term " + m.term()
                         + ", read round "
                         + m.readRound()
                         + (m.appliedHashEndIndex() > 0
                                 ? ", hash of what was applied up to " + m.appliedHashEndIndex()
                                 : "");
-            }
-            case HeartbeatResponse m -> {
-                return "answer to a heartbeat, on disk up to " + m.durableIndex() + ", applied up to "
+            case HeartbeatResponse m ->
+                "answer to a heartbeat, on disk up to " + m.durableIndex() + ", applied up to "
                         + m.appliedIndex()
                         + ", term " + m.term() + ", read round " + m.readRound()
                         + (m.logCompleteFromIndex() == Long.MAX_VALUE
                                 ? ", holds nothing"
                                 : ", holds all from " + m.logCompleteFromIndex())
                         + (m.diskSlow() ? ", disk slow" : "");
-            }
-            case TimeoutNow m -> {
-                return "campaign at once, says the leader of term " + m.term();
-            }
-            case SnapshotOffer m -> {
-                return "fetch a snapshot, my log begins after " + formatEntry(m.prevIndex(), m.prevTerm())
+            case TimeoutNow m -> "campaign at once, says the leader of term " + m.term();
+            case SnapshotOffer m ->
+                "fetch a snapshot, my log begins after " + formatEntry(m.prevIndex(), m.prevTerm())
                         + ", leader of term " + m.term();
-            }
-            case LeaderResigned m -> {
-                return "no longer the leader of term " + m.term();
-            }
-        }
+            case LeaderResigned m -> "no longer the leader of term " + m.term();
+        };
     }
 
     private static String formatRoleChange(RoleChange change) {
@@ -119,23 +99,17 @@ final class TraceFormatter {
     }
 
     private static String formatResult(RaftAdminResult result) {
-        switch (result) {
-            case RaftAdminResult.Done _ -> {
-                return "done";
-            }
-            case RaftAdminResult.Rejected rejected -> {
-                return "refused: " + rejected.reason().text();
-            }
-            case RaftAdminResult.NotLeader not -> {
-                return "does not lead"
+        return switch (result) {
+            case RaftAdminResult.Done _ -> "done";
+            case RaftAdminResult.Rejected rejected ->
+                "refused: " + rejected.reason().text();
+            case RaftAdminResult.NotLeader not ->
+                "does not lead"
                         + not.leader()
                                 .map(id -> ", " + formatReplica(id) + " does")
                                 .orElse("");
-            }
-            default -> {
-                return "not known whether it was done";
-            }
-        }
+            default -> "not known whether it was done";
+        };
     }
 
     private static String formatEntries(List<LogEntry> entries) {

@@ -80,16 +80,12 @@ public final class ImportTable implements CommandApplier {
         if (topic.isEmpty()) {
             return Outcome.NO_SUCH_TOPIC;
         }
-        boolean isDone;
-        if (command.step() instanceof ChangeImport.Begin begin) {
-            isDone = begin(topic.get(), begin.queueCount());
-        } else if (command.step() instanceof ChangeImport.StartAt start) {
-            isDone = startAt(topic.get(), start, entryTimeMillis);
-        } else if (command.step() instanceof ChangeImport.StoreRecord store) {
-            isDone = store(command.topicId(), store.record());
-        } else {
-            isDone = open(topic.get(), entry.index());
-        }
+        boolean isDone = switch (command.step()) {
+            case ChangeImport.Begin begin -> begin(topic.get(), begin.queueCount());
+            case ChangeImport.StartAt start -> startAt(topic.get(), start, entryTimeMillis);
+            case ChangeImport.StoreRecord store -> store(command.topicId(), store.record());
+            case ChangeImport.Open _ -> open(topic.get(), entry.index());
+        };
         return isDone ? Outcome.DONE : Outcome.CONFLICT;
     }
 

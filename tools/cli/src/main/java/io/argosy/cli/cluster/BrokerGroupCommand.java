@@ -149,22 +149,25 @@ public final class BrokerGroupCommand extends ParentCommand {
                     .toList();
             consequences.review(connection, TopicConsequences.ofSecondHost(moving), dryRun);
             for (Left drainStatus : remaining) {
-                if (drainStatus.getKind() == Left.Kind.ONLY_PLACE) {
-                    Group to = TopicPlacementPolicy.rankGroups(drainStatus.getTopic(), staying, Group::name)
-                            .get(0);
-                    TopicBrokerGroupSpreader.spread(
-                            admin,
-                            new BrokerGroupFanOut(connection::printNote),
-                            drainStatus.getTopic(),
-                            draining,
-                            List.of(to),
-                            OptionalInt.empty(),
-                            dryRun);
-                    spread.addObject().put("topic", drainStatus.getTopic()).put("brokerGroup", to.name());
-                } else if (drainStatus.getKind() == Left.Kind.PINNED_TOPIC) {
-                    connection.printNote("note: " + TopicPlacementPolicy.pinnedTopicText(drainStatus.getTopic()));
-                } else if (drainStatus.getKind() == Left.Kind.ORDERED_TOPIC) {
-                    connection.printNote("note: " + OrderedTopics.fixedHostsText(drainStatus.getTopic()));
+                switch (drainStatus.getKind()) {
+                    case ONLY_PLACE -> {
+                        Group to = TopicPlacementPolicy.rankGroups(drainStatus.getTopic(), staying, Group::name)
+                                .get(0);
+                        TopicBrokerGroupSpreader.spread(
+                                admin,
+                                new BrokerGroupFanOut(connection::printNote),
+                                drainStatus.getTopic(),
+                                draining,
+                                List.of(to),
+                                OptionalInt.empty(),
+                                dryRun);
+                        spread.addObject().put("topic", drainStatus.getTopic()).put("brokerGroup", to.name());
+                    }
+                    case PINNED_TOPIC ->
+                        connection.printNote("note: " + TopicPlacementPolicy.pinnedTopicText(drainStatus.getTopic()));
+                    case ORDERED_TOPIC ->
+                        connection.printNote("note: " + OrderedTopics.fixedHostsText(drainStatus.getTopic()));
+                    default -> {}
                 }
             }
             if (dryRun) {
