@@ -127,6 +127,13 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
             if (size.matches("\\d{1,18}") && Long.parseLong(size) > ClientListenerFactory.BODY_BYTES_MAX) {
                 plan.omit("maxMessageSize of broker", broker, "Argosy rejects bodies of more than 4 MiB");
             }
+            if (Boolean.parseBoolean(settings.get("enableLmq"))) {
+                plan.omit(
+                        "light message queues of broker",
+                        broker,
+                        "it has enableLmq=true, and its %LMQ% queues and their consumer offsets cannot move; let their"
+                                + " consumers read the parent topics instead");
+            }
         });
         try {
             List<DelayLevels> tables = settingsByBroker.values().stream()

@@ -49,6 +49,10 @@ final class RocketMqPendingMessages implements PendingMessages {
                         + " set " + setting + "=false");
             }
         });
+        if (Boolean.parseBoolean(settings.get("enablePopBufferMerge"))) {
+            problems.add(subject + "keeps recent POP deliveries in memory, where they cannot be read. Set"
+                    + " enablePopBufferMerge=false with 'mqadmin updateBrokerConfig', and wait a minute");
+        }
         Set<String> brokerGroups = broker.consumerGroups().keySet();
         Set<String> shared = new TreeSet<>();
         for (ConsumerOffset offset : broker.consumerOffsets()) {

@@ -172,6 +172,17 @@ final class PlanCommandTest {
     }
 
     @Test
+    void lightMessageQueuesAreListedForEachBrokerThatEnablesThem() {
+        putOnBoth(SourceTopic.of("orders", 2));
+        rocketMq.set("enableLmq", "false");
+        second.set("enableLmq", "true");
+
+        assertThat(plan(SAME_NAMES).assertSucceeded().out())
+                .contains("# - light message queues of broker 'broker-b'", "%LMQ% queues and their consumer offsets")
+                .doesNotContain("of broker 'broker-a'");
+    }
+
+    @Test
     void severalBrokersNeedAMapping() {
         putOnBoth(SourceTopic.of("orders", 2));
 

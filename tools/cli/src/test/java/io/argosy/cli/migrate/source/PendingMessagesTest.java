@@ -369,6 +369,13 @@ final class PendingMessagesTest {
     }
 
     @Test
+    void popBufferIsUnsupported() {
+        rocketMq.set("enablePopBufferMerge", "true");
+
+        assertThat(pending.unsupported()).singleElement().asString().contains("enablePopBufferMerge=false");
+    }
+
+    @Test
     void stateInRocksDbAndASharedRetryTopicAreUnsupported() {
         assertThat(pending.unsupported()).isEmpty();
         rocketMq.set("timerRocksDBEnable", "true");
