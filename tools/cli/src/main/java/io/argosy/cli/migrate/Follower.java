@@ -4,6 +4,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.cli.migrate.source.SourceTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -118,7 +119,12 @@ final class Follower {
         List<String> begun = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         for (String topic : names) {
-            if (state.isSwitched(topic)) {
+            Optional<String> conflict = nameConflictOf(topic, source, state);
+            if (conflict.isPresent()) {
+                String text = "topic " + topic + " stays in RocketMQ: " + conflict.get();
+                CommandFailure.rejectIfPresent(!requested.isEmpty(), text);
+                migration.notes().accept("warning: " + text);
+            } else if (state.isSwitched(topic)) {
                 migration.notes().accept("topic " + topic + " is cut over already");
             } else if (state.copyOf(topic)
                     .filter(copy -> !copy.layout().abandoned())
@@ -136,6 +142,23 @@ final class Follower {
         followed.addAll(begun);
         followed.addAll(missing);
         considered.addAll(names);
+    }
+
+    /** Two clusters can have the same name, so only a seal shows that a cut-over has moved this cluster's topic. */
+    private Optional<String> nameConflictOf(String topic, SourceTopics source, MigrationState state) {
+        Optional<String> otherCluster = state.layoutOf(topic)
+                .map(CopyLayout::cluster)
+                .filter(cluster -> !cluster.equals(migration.source().name()));
+        if (otherCluster.isPresent()) {
+            return Optional.of("Argosy has a topic of this name from the cluster " + otherCluster.get()
+                    + "; migrate this one to another Argosy cluster");
+        }
+        if (state.isSwitched(topic)
+                && !source.settingsOf(topic).values().stream().allMatch(SourceTopic::isSealed)) {
+            return Optional.of("a topic of this name is cut over already, but this one is not sealed. It belongs to"
+                    + " another cluster, or was unsealed; 'argosy migrate rocketmq verify' compares them");
+        }
+        return Optional.empty();
     }
 
     private void begin(SourceTopics source, List<String> topics) {

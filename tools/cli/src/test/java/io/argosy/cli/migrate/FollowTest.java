@@ -460,6 +460,33 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void topicOfAnotherClusterIsNotAddedToACopyOfTheSameName() {
+        a().create(topic, 1);
+        follow();
+        source = new InMemoryRocketMq(site.clock(), "a", "b");
+        source.clusterName = "Other";
+        a().create(topic, 1).send(topic, 0, 1);
+
+        assertThatThrownBy(follower(topic)::catchUp).hasMessageContaining("from the cluster DefaultCluster");
+        follow();
+
+        assertThat(notes).anyMatch(note -> note.startsWith("warning: topic " + topic + " stays in RocketMQ"));
+        assertThat(part("g1").state().getEndOffsets(0)).isZero();
+    }
+
+    @Test
+    void unsealedTopicDoesNotCountAsCutOver() {
+        a().create(topic, 1);
+        follow();
+        cutOver();
+        follower(topic).catchUp();
+        source = new InMemoryRocketMq(site.clock(), "a", "b");
+        a().create(topic, 1).send(topic, 0, 1);
+
+        assertThatThrownBy(follower(topic)::catchUp).hasMessageContaining("this one is not sealed");
+    }
+
+    @Test
     void messagesThatANewMasterHasReplacedAreNoticed() {
         a().create(topic, 1).send(topic, 0, 3);
         follow();

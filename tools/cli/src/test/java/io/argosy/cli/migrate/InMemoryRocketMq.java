@@ -43,6 +43,8 @@ final class InMemoryRocketMq implements SourceCluster {
     private final NavigableMap<String, SourceBroker> brokers = new TreeMap<>();
     private final InstantSource clock;
 
+    String clusterName = "DefaultCluster";
+
     /** Gets the name of each request before it is served, and can fail it or change the data. */
     volatile Consumer<String> beforeRequest = request -> {};
 
@@ -59,7 +61,7 @@ final class InMemoryRocketMq implements SourceCluster {
 
     @Override
     public String name() {
-        return "DefaultCluster";
+        return clusterName;
     }
 
     @Override
