@@ -8,6 +8,7 @@ import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,6 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Finds the topics and consumer groups that must move together, and checks that they can. It changes nothing. */
@@ -65,7 +67,8 @@ record CutOverPlanner(Migration migration) {
         UnrecordedSeal.requireNone(source, migration.target(), requested);
         Set<String> applicationTopics = source.applicationTopics();
         SourceOffsets offsets = SourceOffsets.read(migration.source(), applicationTopics::contains);
-        Map<String, Set<String>> topicsByGroup = subscriptions(offsets, applicationTopics);
+        Map<String, Set<String>> topicsByGroup =
+                subscriptions(topic -> applicationTopics.contains(topic) || ResourceNames.isDlqTopic(topic));
         for (String group : ignoredGroups) {
             CommandFailure.throwUsageErrorIf(
                     topicsByGroup.remove(group) == null, "--ignore-group: RocketMQ has no consumer group " + group);
@@ -76,12 +79,19 @@ record CutOverPlanner(Migration migration) {
         do {
             groupCount = groups.size();
             topicsByGroup.forEach((group, read) -> {
-                if (!Collections.disjoint(read, topics) && groups.add(group)) {
-                    read.forEach(topic -> requireMovable(state, topic, group, read));
+                // A dead-letter queue moves with its consumer group, and therefore links that group to its readers.
+                String deadLetters = SystemTopics.deadLetterTopic(group);
+                if ((topics.contains(deadLetters) || !Collections.disjoint(read, topics)) && groups.add(group)) {
+                    requireValidName(group);
+                    read.stream()
+                            .filter(applicationTopics::contains)
+                            .forEach(topic -> requireMovable(state, topic, group, read));
                     topics.addAll(read);
+                    topics.add(deadLetters);
                 }
             });
         } while (groups.size() > groupCount);
+        topics.removeIf(ResourceNames::isDlqTopic);
 
         List<TopicCopy> copies = state.copiesOf(topics);
         migration.requireMatching(copies);
@@ -106,17 +116,26 @@ record CutOverPlanner(Migration migration) {
     }
 
     /** A consumer that has committed nothing, such as a broadcasting one, is known only while it is connected. */
-    private Map<String, Set<String>> subscriptions(SourceOffsets offsets, Set<String> applicationTopics) {
+    private Map<String, Set<String>> subscriptions(Predicate<String> isTopic) {
+        SourceOffsets offsets = SourceOffsets.read(migration.source(), isTopic);
         Map<String, Set<String>> topicsByGroup = new ConcurrentHashMap<>();
         offsets.byGroup().keySet().forEach(group -> topicsByGroup.put(group, new TreeSet<>(offsets.topicsOf(group))));
         for (SourceBroker broker : migration.source().brokers().values()) {
             Workers.forEach(broker.consumerGroups().keySet(), group -> {
                 Set<String> topics = topicsByGroup.computeIfAbsent(group, absent -> new TreeSet<>());
                 broker.consumers(group).forEach(consumer -> topics.addAll(consumer.topics()));
-                topics.retainAll(applicationTopics);
+                topics.removeIf(isTopic.negate());
             });
         }
         return new TreeMap<>(topicsByGroup);
+    }
+
+    private static void requireValidName(String group) {
+        CommandFailure.rejectIfPresent(ResourceNames.groupNameError(group)
+                .map(error ->
+                        "consumer group " + group + " cannot move, because its name is invalid in Argosy: " + error
+                                + ". Let it finish in RocketMQ, and add --ignore-group "
+                                + ShellQuoting.quoteLastArgument(group)));
     }
 
     private static void requireMovable(MigrationState state, String topic, String group, Set<String> read) {

@@ -3,15 +3,22 @@ package io.argosy.cli.migrate;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.migrate.source.PendingItem;
+import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.QueueRead;
+import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The result of comparing everything that both clusters still have of some topics.
@@ -49,6 +56,40 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
                 results.stream().mapToLong(Verification::comparedCount).sum(),
                 results.stream().mapToLong(Verification::skippedCount).sum(),
                 results.stream().flatMap(result -> result.problems.stream()).toList());
+    }
+
+    /**
+     * Returns the consumer groups that no cut-over has moved, and that have retries or dead letters in RocketMQ. An ignored consumer
+     * group, or one whose topics were deleted, belongs to no remaining topic.
+     */
+    static Set<String> groupsWithMessagesLeft(Migration migration, MigrationState state) {
+        Set<String> moved = state.copiesOf(List.of()).stream()
+                .flatMap(copy -> state.cutOverOf(copy.name()).stream())
+                .filter(cutOver -> cutOver.phase().isPastPointOfNoReturn())
+                .flatMap(cutOver -> cutOver.record().groups().stream())
+                .collect(Collectors.toSet());
+        Set<String> groups = new TreeSet<>();
+        Workers.map(migration.source().brokers().values(), broker -> groupsWithMessagesOn(broker, moved))
+                .forEach(groups::addAll);
+        return groups;
+    }
+
+    private static Set<String> groupsWithMessagesOn(SourceBroker broker, Set<String> moved) {
+        Set<String> groups = new TreeSet<>(broker.consumerGroups().keySet());
+        // A dead-letter queue outlives its consumer group.
+        broker.topics().keySet().stream()
+                .filter(ResourceNames::isDlqTopic)
+                .forEach(topic -> groups.add(topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length())));
+        groups.removeAll(moved);
+        if (groups.isEmpty()) {
+            return groups;
+        }
+        PendingMessages pending = broker.pending(Set.of(), groups);
+        PendingMessages.Scan scan = pending.scan(pending.checkpoint(), Map.of(), (_, _) -> {
+            // RocketMQ cannot deliver an unreadable record either.
+        });
+        groups.retainAll(scan.items().stream().map(PendingItem::group).collect(Collectors.toSet()));
+        return groups;
     }
 
     /** Omits, with a warning, the queues that an operator has deleted in RocketMQ after their cut-over. */

@@ -41,25 +41,34 @@ final class VerifyCommand extends MigrationCommand {
             throw CommandFailure.notFound("no topic has a copy in Argosy; run 'argosy migrate rocketmq follow'");
         }
         try (SourceCluster from = openSourceOf(copies)) {
-            Verification result =
-                    Verification.run(migration(from, target, rate.bytesPerSecond, new SkipPolicy()), state, copies);
+            Migration migration = migration(from, target, rate.bytesPerSecond, new SkipPolicy());
+            Verification result = Verification.run(migration, state, copies);
             Set<String> remaining =
                     new TreeSet<>(topics.isEmpty() ? SourceTopics.of(from).applicationTopics() : topics);
             remaining.removeIf(state::isSwitched);
-            print(result, remaining);
+            print(
+                    result,
+                    remaining,
+                    topics.isEmpty() ? Verification.groupsWithMessagesLeft(migration, state) : Set.of());
             return result.problems().isEmpty() ? CliExitCodes.OK : CliExitCodes.FAILED;
         }
     }
 
-    private void print(Verification result, Set<String> notCutOver) {
+    private void print(Verification result, Set<String> notCutOver, Set<String> groupsLeft) {
         ObjectNode body = JsonDocuments.newObject()
                 .put("messages", result.comparedCount())
                 .put("skipped", result.skippedCount());
         result.problems().forEach(body.putArray("problems")::add);
         notCutOver.forEach(body.putArray("topicsNotCutOver")::add);
+        groupsLeft.forEach(body.putArray("consumerGroupsWithMessagesLeft")::add);
         result.problems().stream().limit(PRINTED_PROBLEMS_MAX).forEach(connection::printNote);
         if (!notCutOver.isEmpty()) {
             connection.printNote("warning: these topics still need RocketMQ: " + String.join(", ", notCutOver));
+        }
+        if (!groupsLeft.isEmpty()) {
+            connection.printNote("warning: these consumer groups have retries or dead letters only in RocketMQ: "
+                    + String.join(", ", groupsLeft)
+                    + ". Unless a later cut-over moves them, consume those messages there");
         }
         connection.printOneLineResult(
                 "MigrationVerified",

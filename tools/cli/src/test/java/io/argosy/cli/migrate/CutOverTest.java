@@ -460,6 +460,47 @@ final class CutOverTest extends MigrationFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void readerOfDeadLettersMovesWithTheirConsumerGroup(boolean namesTheReadersTopic) {
+        String reader = topic + "-repair";
+        String other = "z-" + topic;
+        a().create(topic, 1).create(other, 1);
+        a().commit(namesTheReadersTopic ? reader : group, topic, 0, 0);
+        a().commit(namesTheReadersTopic ? group : reader, other, 0, 0);
+        a().commit(reader, SystemTopics.deadLetterTopic(group), 0, 0);
+        follow();
+
+        CutOverRecord record = cutOver().record();
+
+        assertThat(record.groups()).containsExactly(group, reader);
+        assertThat(record.topics()).containsExactly(topic, other);
+    }
+
+    @Test
+    void runningReaderOfDeadLettersStopsTheCutOverUnlessItIsIgnored() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        Set<String> deadLetters = Set.of(SystemTopics.deadLetterTopic(group));
+        a().consumers
+                .put("repair", List.of(new SourceBroker.Consumer("c1", "192.0.2.7:4711", deadLetters, false, false)));
+        follow();
+
+        assertThatThrownBy(this::cutOver).hasMessageContaining("consumer group repair is still connected");
+        assertThat(cutOver("repair").record().groups()).containsExactly(group);
+    }
+
+    @Test
+    void consumerGroupWithAnInvalidNameRejectsTheCutOverBeforeTheSeal() {
+        String tooLong = "g".repeat(121);
+        a().create(topic, 1).commit(tooLong, topic, 0, 0);
+        follow();
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("at most 120", "--ignore-group " + tooLong);
+
+        assertThat(a().writeCount).hasValue(0);
+        assertThat(cutOver(tooLong).record().groups()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void deletionOfAnOpenTopicHidesNoProblemOfTheOthers(boolean hasTheRecord) {
         String other = (hasTheRecord ? "a-" : "z-") + topic;
         a().create(topic, 1).create(other, 1).commit(group, topic, 0, 0);
@@ -907,6 +948,20 @@ final class CutOverTest extends MigrationFixture {
                         line -> assertThat(line).contains("\"queueId\":3,\"offset\":2"),
                         line -> assertThat(line).contains("\"queueId\":4,\"offset\":0"));
         assertThat(notes).anyMatch(note -> note.matches("warning: queue 1 .* 2 messages .*"));
+    }
+
+    @Test
+    void verifyNamesTheConsumerGroupsWhoseRetriesOrDeadLettersHaveNotMoved() {
+        followATopicWithPendingMessages();
+        a().commit("ignored", topic, 0, 0);
+        a().commit("finished", topic, 0, 0);
+        cutOver("ignored", "finished");
+        a().create(SystemTopics.deadLetterTopic("deleted"), 1);
+        a().addPending(PendingItem.Kind.DEAD_LETTER, 1, "gone", -1, "deleted", "dead");
+        a().addPending(PendingItem.Kind.RETRY, 1, topic, -1, "ignored", "retry");
+
+        assertThat(Verification.groupsWithMessagesLeft(migration(), target.state()))
+                .containsExactly("deleted", "ignored");
     }
 
     @Test
