@@ -216,11 +216,13 @@ final class PartitionMapAdminTest {
         create(1, "spread");
         create(3, "spread");
         var ids = parts("spread").stream().map(TopicView::topicId).toList();
-        assertOk(alter(3, "spread", change -> change.setPin(true)));
+        assertThat(alter(3, "spread", change -> change.setPin(true)).getMessage())
+                .contains("must be pinned through its first host");
+        assertOk(alter(1, "spread", change -> change.setPin(true)));
         assertThat(parts("spread"))
                 .extracting(topic -> topic.partitionMap().orElseThrow().visibleCount())
                 .containsExactly(8, 8);
-        assertOk(alter(1, "spread", change -> change.setUnpin(true)));
+        assertOk(alter(3, "spread", change -> change.setUnpin(true)));
         assertThat(parts("spread"))
                 .noneMatch(TopicView::pinned)
                 .extracting(TopicView::topicId)

@@ -188,7 +188,7 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RecentFi
                 }
                 List<StoredMessage> messages = reader.read(topicId, queueId, range, /* newestFirst= */ false);
                 messages.stream()
-                        .filter(message -> matches(topicId, message))
+                        .filter(message -> isWanted(topicId, message))
                         .forEach(message -> matches.add(Match.copyOf(topicId, queueId, message)));
                 offset = TopicMessagePager.nextOffset(range, messages, /* newestFirst= */ false);
             }
@@ -208,7 +208,7 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RecentFi
             }));
         }
 
-        private boolean matches(int topicId, StoredMessage message) {
+        private boolean isWanted(int topicId, StoredMessage message) {
             return matcher.matches(message.bytes(), 0, message.bytes().remaining(), topicId);
         }
 
@@ -266,7 +266,7 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RecentFi
             lastVisited = position;
             isInVisitor = true;
             boolean continues = order.compare(position, to) < 0
-                    && (!matches(topicId, message)
+                    && (!isWanted(topicId, message)
                             || visitor.test(new MessageLogOccurrence(
                                     message.logIndex(),
                                     0,
