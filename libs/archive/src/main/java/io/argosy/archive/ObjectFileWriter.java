@@ -29,6 +29,9 @@ final class ObjectFileWriter {
     /** Direct writes must be aligned to the file system's blocks. This value suits all block sizes up to 64 KiB. */
     static final int ALIGNMENT_BYTES = 64 << 10;
 
+    /** Empty on a Java runtime without the module {@code jdk.unsupported}. */
+    private static final Optional<OpenOption> DIRECT_OPTION = findDirectOption();
+
     /** Opens an existing file for writing with direct I/O. */
     interface DirectOpener {
         FileChannel open(Path file) throws IOException;
@@ -49,14 +52,22 @@ final class ObjectFileWriter {
         this.opener = opener;
     }
 
-    private static FileChannel openDirect(Path file) throws IOException {
+    private static Optional<OpenOption> findDirectOption() {
+        // A reference in the source would cause a compiler warning that cannot be suppressed.
         try {
-            // A reference in the source would cause a compiler warning that cannot be suppressed.
             Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
-            OpenOption direct = (OpenOption) options.getField("DIRECT").get(null);
+            return Optional.of((OpenOption) options.getField("DIRECT").get(null));
+        } catch (ReflectiveOperationException _) {
+            return Optional.empty();
+        }
+    }
+
+    private static FileChannel openDirect(Path file) throws IOException {
+        OpenOption direct = DIRECT_OPTION.orElseThrow(() -> new IOException("the Java runtime has no direct I/O"));
+        try {
             return FileChannel.open(file, StandardOpenOption.WRITE, direct);
-        } catch (UnsupportedOperationException | ReflectiveOperationException e) {
-            throw new IOException("the file system or the Java runtime has no direct I/O", e);
+        } catch (UnsupportedOperationException e) {
+            throw new IOException("the file system has no direct I/O", e);
         }
     }
 
