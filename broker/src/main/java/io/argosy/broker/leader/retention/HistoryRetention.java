@@ -50,7 +50,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private static final Logger log = LoggerFactory.getLogger(HistoryRetention.class);
 
     /** Each round examines this many of the live offloaded files, in turn. */
-    private static final int OFFLOADED_FILES_PER_ROUND = 1024;
+    private static final int OFFLOADED_FILES_PER_ROUND = 512;
 
     /** A download must not hold back the other steps for long. */
     private static final long DOWNLOAD_WAIT_MILLIS = 1000;
@@ -268,8 +268,17 @@ final class HistoryRetention implements RetentionCheck.Handler {
         Set<Long> unreadable = new HashSet<>();
         Map<Long, Long> retainedBytes = new HashMap<>();
         Set<Long> unrewritable = new HashSet<>();
+        long archivedIndex = LogRetention.archivedIndex(state);
+        int droppableCount = 0;
         for (HistoryFile file : examined) {
+            // Measuring a file can cost a read. The next round examines the same files, once these are dropped.
+            if (droppableCount == RetentionPlanner.DROPS_PER_ROUND_MAX) {
+                break;
+            }
             long bytes = file.hasLiveExtents() ? queues.historyUsage().retainedBytes(file) : 0;
+            if (bytes == 0 && file.isOffloaded() && file.state() == State.LIVE && file.commitIndex() <= archivedIndex) {
+                droppableCount++;
+            }
             retainedBytes.put(file.id(), bytes);
             if (!state.localHistory().isReadable(file)) {
                 unreadable.add(file.id());
@@ -284,7 +293,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 new LogSegments(dependencies.log().segments()),
                 manifest,
                 queues.trimIndex(),
-                LogRetention.archivedIndex(state),
+                archivedIndex,
                 retainedBytes,
                 unrewritable,
                 unreadable,

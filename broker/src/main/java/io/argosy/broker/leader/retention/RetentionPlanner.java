@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class RetentionPlanner {
 
     /** Bounds the time for which dropping the files of a large topic delays the other steps. */
-    private static final int DROPS_PER_ROUND_MAX = 64;
+    static final int DROPS_PER_ROUND_MAX = 64;
 
     record Plan(RetentionStep step, RetentionAction action) {}
 

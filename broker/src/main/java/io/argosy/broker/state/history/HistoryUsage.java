@@ -4,6 +4,7 @@ import io.argosy.broker.state.history.HistoryFile.TopicPart;
 import io.argosy.broker.state.history.HistoryFileSet.TopicTotals;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +33,7 @@ public final class HistoryUsage {
      * A truncation can delete years of offloaded files, and dropping them takes long. Meanwhile, each measurement of the topic visits only
      * this many extents, and at least a few per queue, and then estimates.
      */
-    private static final int OFFLOADED_EXTENTS_VISITED_MAX = 4096;
+    private static final int OFFLOADED_EXTENTS_VISITED_MAX = 2048;
 
     private static final int OFFLOADED_EXTENTS_PER_QUEUE_MIN = 4;
 
@@ -114,6 +115,15 @@ public final class HistoryUsage {
         int extentsMax = totals.offloadedBytes() == 0
                 ? Integer.MAX_VALUE
                 : Math.max(OFFLOADED_EXTENTS_VISITED_MAX, OFFLOADED_EXTENTS_PER_QUEUE_MIN * offsets.length);
+        if (totals.fileCount() > extentsMax && Arrays.stream(offsets).anyMatch(start -> start > 0)) {
+            // Each dropped file causes a new measurement, whose visit would be in vain while this many files remain to
+            // be dropped.
+            TopicUsage usage = estimate(topicId, totals);
+            double deletedShare = 1 - (double) usage.retainedBytes / Math.max(1, usage.storedBytes);
+            if (deletedShare * totals.fileCount() >= extentsMax) {
+                return new Measurement(offsets, totals, null, usage);
+            }
+        }
         var deleted = new DeletedExtents();
         for (int queueId = 0; queueId < offsets.length; queueId++) {
             long start = offsets[queueId];

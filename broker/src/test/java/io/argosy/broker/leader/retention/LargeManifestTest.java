@@ -121,12 +121,13 @@ final class LargeManifestTest {
                 jobMicros.add(cpuMicrosOf(() -> addFiles(leader, topicId, first, FILES_PER_JOB)));
                 roundMicros.add(cpuMicrosOf(() -> runRound(leader, retention)));
             }
+            // The rounds so far have examined almost a quarter of the files.
+            truncate(leader, topicId, count / 8);
+            List<Long> searchingMicros = cpuMicrosOfRounds(leader, retention);
+            log.info("after a truncation, among the retained files roundMicros={}", searchingMicros);
             truncate(leader, topicId, count / 2);
-            List<Long> droppingMicros = new ArrayList<>();
-            for (int round = 0; round < 20; round++) {
-                droppingMicros.add(cpuMicrosOf(() -> runRound(leader, retention)));
-            }
-            log.info("after a truncation of half the files roundMicros={}", droppingMicros);
+            List<Long> droppingMicros = cpuMicrosOfRounds(leader, retention);
+            log.info("after a truncation, among the deleted files roundMicros={}", droppingMicros);
             long heapBytes = liveHeapBytes();
             ReplicatedState[] loaded = new ReplicatedState[1];
             long loadMicros = cpuMicrosOf(() -> loaded[0] = ReplicatedState.of(store));
@@ -141,7 +142,8 @@ final class LargeManifestTest {
             // CPU time does not depend on the machine's load, and loading visits every file.
             assertThat(loaded[0].history().manifest().fileSet().offloadedCount())
                     .isBetween(count - 2000, count + 2000);
-            assertThat(droppingMicros.stream().sorted().toList().get(10)).isLessThan(loadMicros / 5);
+            assertThat(searchingMicros.stream().sorted().toList().get(10)).isLessThan(loadMicros / 50);
+            assertThat(droppingMicros.stream().sorted().toList().get(10)).isLessThan(loadMicros / 50);
             assertThat(jobMicros.stream().sorted().toList().get(100)).isLessThan(loadMicros / 100);
             assertThat(roundMicros.stream().sorted().toList().get(100)).isLessThan(loadMicros / 100);
         }
@@ -197,6 +199,14 @@ final class LargeManifestTest {
     private static void runRound(LeaderFixture leader, LogRetention retention) {
         leader.nowMillis.addAndGet(5000);
         retention.check();
+    }
+
+    private static List<Long> cpuMicrosOfRounds(LeaderFixture leader, LogRetention retention) {
+        List<Long> micros = new ArrayList<>();
+        for (int round = 0; round < 20; round++) {
+            micros.add(cpuMicrosOf(() -> runRound(leader, retention)));
+        }
+        return micros;
     }
 
     private static long cpuMicrosOf(Runnable step) {
