@@ -5,6 +5,7 @@ import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.history.FileNotCachedException;
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.broker.state.history.MissingObjects;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +42,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     /** Readers and reading ahead have their own limits, so that a reader never waits for a file that nobody needs yet. */
     private static final int AWAITED_DOWNLOADS_MAX = 4;
 
-    private static final int READ_AHEAD_DOWNLOADS_MAX = 2;
+    private static final int READ_AHEAD_DOWNLOADS_MAX = ReadAheadWindows.FILES_MAX;
 
     public static final int DOWNLOADS_MAX = AWAITED_DOWNLOADS_MAX + READ_AHEAD_DOWNLOADS_MAX;
 
@@ -95,6 +97,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     private final ScheduledTaskThread thread;
     private final LongSupplier nanoClock;
     private final CacheEviction eviction;
+    private final ReadAheadWindows windows;
     private final Map<HistoryFileName, Request> requests = new ConcurrentHashMap<>();
     private final Map<HistoryFileName, Failure> failures = new ConcurrentHashMap<>();
     private final AtomicLong downloadedBytes = new AtomicLong();
@@ -116,6 +119,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         this.thread = thread;
         this.nanoClock = nanoClock;
         this.eviction = new CacheEviction(nanoClock);
+        this.windows = new ReadAheadWindows(nanoClock);
         state.queues().historyReader().setCache(this);
     }
 
@@ -154,11 +158,21 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     }
 
     @Override
-    public void readAhead(HistoryFile file, int topicId) {
+    public void readAheadAfter(HistoryFile file, int topicId, IntFunction<List<HistoryFile>> nextFiles) {
+        windows.advance(file, nextFiles).forEach(next -> readAhead(next, topicId));
+    }
+
+    /** Runs on the reader's thread. */
+    void readAhead(HistoryFile file, int topicId) {
         if (!directory.hasIntact(file.name())
                 && limitBytes / READ_AHEAD_FILES_MIN >= file.name().sizeBytes()) {
             var _ = request(file.name(), topicId, false);
         }
+    }
+
+    @Override
+    public void onExtentFinished(HistoryFile file, HistoryExtent extent) {
+        eviction.onExtentFinished(file, extent);
     }
 
     /** Runs on the reader's thread. */
@@ -183,6 +197,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     public void setLimitBytes(long bytes) {
         limitBytes = bytes;
         failures.values().removeIf(failure -> nanoClock.getAsLong() - failure.atNanos > FAILURE_AGE_NANOS_MAX);
+        windows.forgetUnused();
         if (directory.sizeBytes() > 0) {
             thread.execute(() -> {
                 HistoryManifest manifest = state.history().manifest();
@@ -287,12 +302,26 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         return running.isEmpty() && evictable.size() == copies.size();
     }
 
-    /** Like {@link #makeRoom}, but evicts nothing unless there is also space for the next file of a reader. */
+    /**
+     * Like {@link #makeRoom}, but evicts nothing unless there is also space for the next file of a reader. Files that are read ahead take
+     * at most half of the cache, and do not displace each other.
+     */
     private boolean makeRoomToReadAhead(HistoryFileName name) {
-        long evictableBytes = eviction.evictable(idleCopies()).stream()
-                .mapToLong(HistoryFileName::sizeBytes)
+        long aheadBytes = running.stream()
+                .filter(request -> !request.isAwaited)
+                .mapToLong(request -> request.name.sizeBytes())
                 .sum();
-        return 2L * name.sizeBytes() <= freeBytes() + evictableBytes && makeRoom(name.sizeBytes());
+        long evictableBytes = 0;
+        for (HistoryFileName copy : eviction.evictable(idleCopies())) {
+            if (eviction.isAheadOfReader(copy)) {
+                aheadBytes += copy.sizeBytes();
+            } else {
+                evictableBytes += copy.sizeBytes();
+            }
+        }
+        return aheadBytes + name.sizeBytes() <= limitBytes / 2
+                && 2L * name.sizeBytes() <= freeBytes() + evictableBytes
+                && makeRoom(name.sizeBytes());
     }
 
     /** Returns the space that is left once the running downloads have ended. The file of one may have arrived already. */
@@ -338,6 +367,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
                         failures.remove(request.name);
                         downloadedBytes.addAndGet(request.name.sizeBytes());
                         eviction.onDownloaded(request.name, request.isAwaited);
+                        windows.onDownloaded(request.name);
                     } else {
                         onFailure(
                                 request.name,

@@ -56,11 +56,17 @@ public final class HistoryReader {
                 files -> files.read(located.file().name(), position, length));
     }
 
-    /** A reader that passes the start of an extent reads in sequence. A lookup of one message rarely hits that row. */
-    private void readAheadAfter(Located located, RowStart start) {
-        int topicId = located.extent().topicId();
-        if (start.row == 0 && located.file().isOffloaded()) {
-            table.fileAfter(located).filter(HistoryFile::isOffloaded).ifPresent(next -> cache.readAhead(next, topicId));
+    /** Tells the cache that the rows from {@code firstRow} up to {@code endRow} were read. */
+    private void reportProgress(Located located, HistoryPage page, int firstRow, int endRow) {
+        if (!located.file().isOffloaded()) {
+            return;
+        }
+        if (endRow == page.rowCount()) {
+            cache.onExtentFinished(located.file(), located.extent());
+        }
+        // A reader that passes the start of an extent reads in sequence. A lookup of one message rarely hits that row.
+        if (firstRow == 0) {
+            cache.readAheadAfter(located.file(), located.extent().topicId(), count -> table.filesAfter(located, count));
         }
     }
 
@@ -129,7 +135,7 @@ public final class HistoryReader {
             endOffset += page.offsetCount(end);
         }
         ByteBuffer data = readPart(located, start.position, length);
-        readAheadAfter(located, start);
+        reportProgress(located, page, first, end);
         List<MessageRow> rows = new ArrayList<>(end - first);
         for (int row = first, at = 0; row < end; at += page.length(row++)) {
             ByteBuffer bytes = data.slice(at, page.length(row));
@@ -188,7 +194,7 @@ public final class HistoryReader {
                         page.length(start.row),
                         page.checksum(start.row),
                         scratch));
-        readAheadAfter(located, start);
+        reportProgress(located, page, start.row, start.row + 1);
         return verified;
     }
 

@@ -130,16 +130,22 @@ public final class HistoryTable implements CommandApplier {
         return found.stream().findFirst();
     }
 
-    /** Returns the file that a reader of the queue needs after the extent's file. */
-    Optional<HistoryFile> fileAfter(Located current) {
+    /** Returns at most so many of the files that a reader of the queue needs after the extent's file, in order. */
+    List<HistoryFile> filesAfter(Located current, int count) {
         HistoryExtent extent = current.extent;
-        List<HistoryFile> found = new ArrayList<>(1);
+        List<HistoryFile> found = new ArrayList<>(count);
         store.scan(
                 Family.HISTORY,
                 extentKey(extent.topicId(), extent.queueId(), extent.endOffset() + 1, 0),
                 extentKey(extent.topicId(), extent.queueId() + 1, 0, 0),
-                liveExtents(visible, next -> next.file.id() == current.file.id() || !found.add(next.file)));
-        return found.stream().findFirst();
+                liveExtents(visible, next -> {
+                    HistoryFile previous = found.isEmpty() ? current.file : found.getLast();
+                    if (next.file.id() != previous.id()) {
+                        found.add(next.file);
+                    }
+                    return found.size() < count;
+                }));
+        return found;
     }
 
     /** Returns the live extent that holds the offset, and the queue's later ones. */

@@ -2,7 +2,9 @@ package io.argosy.broker.state.history;
 
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.raft.RaftNode.CorruptEntryException;
+import java.util.List;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /** The local copies of offloaded files. Implementations are thread-safe, and never wait for the store. */
 public interface OffloadedFileCache {
@@ -13,9 +15,6 @@ public interface OffloadedFileCache {
         public <T> T read(HistoryFile file, int topicId, Function<HistoryDirectory, T> read) {
             throw new CorruptEntryException("history file " + file.name() + " is only in the backup's store");
         }
-
-        @Override
-        public void readAhead(HistoryFile file, int topicId) {}
     };
 
     /**
@@ -27,6 +26,13 @@ public interface OffloadedFileCache {
      */
     <T> T read(HistoryFile file, int topicId, Function<HistoryDirectory, T> read);
 
-    /** Downloads a file that a reader will probably need soon, if that delays no other reader. */
-    void readAhead(HistoryFile file, int topicId);
+    /**
+     * Downloads the files that a sequential reader of a file will probably need soon, if that delays no other reader.
+     *
+     * @param nextFiles returns at most so many of the queue's following files, in order
+     */
+    default void readAheadAfter(HistoryFile file, int topicId, IntFunction<List<HistoryFile>> nextFiles) {}
+
+    /** Reports that a reader has read the last row of an extent. A file that has been read completely is evicted sooner. */
+    default void onExtentFinished(HistoryFile file, HistoryExtent extent) {}
 }

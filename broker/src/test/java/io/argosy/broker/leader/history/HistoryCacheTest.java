@@ -268,6 +268,61 @@ class HistoryCacheTest {
         assertThat(read).isCompleted();
     }
 
+    /** Reads the first files in order, and returns the future of the last read. */
+    private CompletableFuture<?> replay(int fileCount) {
+        CompletableFuture<?> replay = CompletableFuture.completedFuture(null);
+        for (int i = 0; i < fileCount; i++) {
+            int offset = i;
+            replay = replay.thenCompose(_ -> readMessageWhenCached(offset));
+        }
+        return replay;
+    }
+
+    private CompletableFuture<?> readMessageWhenCached(int offset) {
+        return DownloadRetry.supply(
+                () -> leader.queues.historyReader().read(TOPIC, 0, offset, offset + 1, 0), offload::execute);
+    }
+
+    @Test
+    void fastReplayOverlapsItsDownloadsAndRepeatsNoneInASmallCache() throws IOException {
+        offloadFiles(100);
+        long limitBytes = offload.limitToFiles(20);
+
+        var replay = replay(100);
+        offload.advance(DOWNLOAD_TIME.multipliedBy(20));
+
+        assertThat(replay).isCompleted();
+        assertThat(offload.downloads).doesNotHaveDuplicates();
+        assertThat(offload.peakBytes()).isLessThanOrEqualTo(limitBytes);
+    }
+
+    @Test
+    void slowReaderGetsOnlyOneFileAhead() throws IOException {
+        offloadFiles(20);
+        offload.limitToFiles(20);
+
+        for (int offset = 0; offset < 5; offset++) {
+            var read = readMessageWhenCached(offset);
+            offload.advance(Duration.ofSeconds(5));
+            assertThat(read).isCompleted();
+        }
+
+        assertThat(offload.downloads).hasSize(6);
+    }
+
+    @Test
+    void filesThatAreReadAheadTakeHalfOfTheCacheAndDoNotDisplaceEachOther() throws IOException {
+        offloadFiles(20);
+        offload.limitToFiles(8);
+
+        for (HistoryFile file : files) {
+            cache.readAhead(file, TOPIC);
+            offload.advance(DOWNLOAD_TIME);
+        }
+
+        assertThat(offload.downloads).containsExactly(name(0), name(1), name(2), name(3));
+    }
+
     enum Failure {
         TIMEOUT,
         DENIAL,

@@ -141,9 +141,6 @@ final class SimulatedOffloading {
             public <R> R read(HistoryFile file, int topicId, Function<HistoryDirectory, R> fromDirectory) {
                 return fromDirectory.apply(observedFiles);
             }
-
-            @Override
-            public void readAhead(HistoryFile file, int topicId) {}
         });
         try {
             return read.get();

@@ -170,9 +170,6 @@ final class HistoryJobs {
             public <T> T read(HistoryFile file, int topic, Function<HistoryDirectory, T> read) {
                 return read.apply(directoryWith(file.name(), store));
             }
-
-            @Override
-            public void readAhead(HistoryFile file, int topic) {}
         });
         try {
             // The log of a promoted broker group begins with a placeholder, which must not hide the file.
