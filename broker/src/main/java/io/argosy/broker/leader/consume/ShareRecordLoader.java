@@ -175,7 +175,8 @@ final class ShareRecordLoader {
                 continue;
             }
             // A batch in a file cannot be reduced, so it must not be larger than the lease.
-            Optional<FetchedRecordBatch> batch = sink.acceptsFiles()
+            boolean mayFitLease = range.firstOrdinal() + range.count() <= leased.count();
+            Optional<FetchedRecordBatch> batch = sink.acceptsFiles() && mayFitLease
                     ? read.batchInFileAt(i).filter(whole -> whole.recordCount() <= leased.count())
                     : Optional.empty();
             if (batch.isEmpty()) {

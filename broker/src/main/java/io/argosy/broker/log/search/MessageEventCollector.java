@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Collects the events of one message from the log: first the entries that contain the message, then what consumer
@@ -132,8 +133,8 @@ final class MessageEventCollector {
         OffloadedScope scope = OffloadedScope.ofHistory(id);
         // Search from the creation time in the message ID first. If that finds nothing, search the whole log, because
         // the producer's clock may have been wrong.
-        for (SearchPosition from :
-                List.of(SearchPosition.before(messages.earliestIndex(id)), MessageSearch.LOG_START)) {
+        var starts = Stream.of(SearchPosition.before(messages.earliestIndex(id)), MessageSearch.LOG_START);
+        for (SearchPosition from : starts.distinct().toList()) {
             if (message.isEmpty()) {
                 complete = messages.visitMatches(
                                 scanner,

@@ -5,7 +5,6 @@ import io.argosy.broker.state.queue.StoredMessage;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
@@ -54,9 +53,7 @@ final class RecentFileMatches {
             bytes += sizeOf(matches);
         }
         while (bytes > BYTES_MAX) {
-            Map.Entry<Key, List<Match>> oldest = entries.firstEntry();
-            entries.remove(oldest.getKey());
-            bytes -= sizeOf(oldest.getValue());
+            bytes -= sizeOf(entries.pollFirstEntry().getValue());
         }
     }
 
