@@ -90,8 +90,8 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
         targets.requireSupported(FeatureLevelCheck.of(change), places.keySet());
-        Map<String, AlterTopicRequest> requests =
-                whole.requestsByBrokerGroup(targets.calls().now().toEpochMilli());
+        Map<String, AlterTopicRequest> requests = whole.requestsByBrokerGroup(
+                cluster.groups(), targets.calls().now().toEpochMilli());
         if (requests.size() > 1 || change.getReserveBytes() != 0) {
             requests.forEach(this::requireAccepted);
         }

@@ -64,6 +64,25 @@ public final class TopicCluster implements AutoCloseable {
         return Run.runWithOptions(command, "-e", nameServerAddress(), "--secret-file=" + secretFile());
     }
 
+    public ArgosyClient openClient() {
+        return TestClusters.client(nameServerAddress());
+    }
+
+    public ArgosyClient openClient(String user, String secret) {
+        return TestClusters.clientBuilder(nameServerAddress())
+                .accessKey(user, secret)
+                .build();
+    }
+
+    public void stop(String group) {
+        runner.killGroup(group);
+    }
+
+    public void restart(String group) {
+        runner.restartGroup(group);
+        runner.topology().groupNames().forEach(this::awaitAllLeadersKnownTo);
+    }
+
     public AdminClient openAdminClient() {
         return Run.connectionOptions("-e", nameServerAddress(), "--secret-file=" + secretFile())
                 .openAdminClient(TestClusters.TIMEOUT);

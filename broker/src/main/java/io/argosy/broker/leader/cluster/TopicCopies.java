@@ -40,9 +40,14 @@ public record TopicCopies(
 
     /** Returns the copy with the newest settings; empty if none has a change time. */
     public Optional<TopicView> newestCopy() {
+        return newestCopyBefore(Long.MAX_VALUE);
+    }
+
+    /** Like {@link #newestCopy}, among the copies that were last changed before that time. */
+    Optional<TopicView> newestCopyBefore(long millis) {
         return reports.values().stream()
                 .flatMap(report -> report.topic().stream())
-                .filter(topic -> topic.changedMillis() != 0)
+                .filter(topic -> topic.changedMillis() != 0 && topic.changedMillis() < millis)
                 .max(Comparator.comparingLong(TopicView::changedMillis));
     }
 

@@ -86,8 +86,8 @@ public final class TopicSurveyor {
         return members.refresh().thenCompose(others -> survey(topic, others, immovableHost, /* isHurried= */ true));
     }
 
-    /** Returns the {@link TopicCopies#newestCopy} of the other available hosts. It makes no call for a topic with one host. */
-    public CompletableFuture<Optional<TopicView>> findNewestCopy(String topic) {
+    /** Returns the {@link TopicCopies#newestCopyBefore} of the other available hosts. It makes no call for a topic with one host. */
+    public CompletableFuture<Optional<TopicView>> findNewestCopy(String topic, long beforeMillis) {
         List<String> hosts = members.nameServers().placements(topic).stream()
                 .filter(route -> route.group().available())
                 .map(route -> route.group().name())
@@ -95,7 +95,8 @@ public final class TopicSurveyor {
         List<Member> others = members.list().stream()
                 .filter(member -> hosts.contains(member.name()))
                 .toList();
-        return survey(topic, others, Optional.empty(), /* isHurried= */ true).thenApply(TopicCopies::newestCopy);
+        return survey(topic, others, Optional.empty(), /* isHurried= */ true)
+                .thenApply(copies -> copies.newestCopyBefore(beforeMillis));
     }
 
     /**

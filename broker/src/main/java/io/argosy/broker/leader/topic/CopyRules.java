@@ -247,9 +247,11 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     }
 
     private boolean mayConflictWithUnreachableCopy(TopicCopy wanted) {
+        boolean affectsAllHosts = wanted.type() == TopicType.PRIORITY || wanted.ordered();
+        boolean existsElsewhere = !others.routes().isEmpty() || !others.byHost().isEmpty();
         return singleHostReason(wanted).isPresent()
                 || others.immovableHost().isPresent()
-                || (wanted.type() == TopicType.PRIORITY && !others.routes().isEmpty())
+                || (affectsAllHosts && existsElsewhere)
                 || others.routes().stream().anyMatch(TopicQueues::isPriority);
     }
 

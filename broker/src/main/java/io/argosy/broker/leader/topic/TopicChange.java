@@ -41,7 +41,7 @@ public sealed interface TopicChange {
             return TopicCopy.of(settings);
         }
 
-        /** Returns the combination of this creation and a later pin, for a dry run. */
+        /** Returns the combination of this creation and a pin. */
         public Create pinned() {
             return new Create(name, settings.withPinned(Optional.of(true)), source, partitionGroups);
         }

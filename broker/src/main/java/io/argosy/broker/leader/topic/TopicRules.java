@@ -131,6 +131,9 @@ public final class TopicRules {
         if (copy.type() != TopicType.NORMAL) {
             requireFeature(Feature.ORDER);
         }
+        if (copy.pinned()) {
+            requireFeature(Feature.KAFKA_PROTOCOL);
+        }
         requireValid(settings, Optional.empty());
         if (!change.partitionGroups().isEmpty()) {
             // Each part checks its own capacity.

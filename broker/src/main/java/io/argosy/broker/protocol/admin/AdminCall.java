@@ -321,15 +321,21 @@ final class AdminCall<A> {
      * @param applied converts the result to the response; runs on the applier thread
      */
     <R> void propose(Command command, Class<R> type, Function<R, A> applied) {
+        proposeAndContinue(command, type, result -> CompletableFuture.completedFuture(applied.apply(result)));
+    }
+
+    /** Like {@link #propose}, but responds only after further steps, which must not fail. */
+    <R> void proposeAndContinue(Command command, Class<R> type, Function<R, CompletableFuture<A>> applied) {
         long topicsVersion = dependencies.topics().version();
         dependencies.leader().proposer().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
-                A response = applied.apply(done.result());
-                if (dependencies.topics().version() == topicsVersion) {
-                    respond(response);
-                } else {
-                    dependencies.afterTopicRegistrationExecutor().execute(() -> respond(response));
-                }
+                var _ = applied.apply(done.result()).thenAccept(response -> {
+                    if (dependencies.topics().version() == topicsVersion) {
+                        respond(response);
+                    } else {
+                        dependencies.afterTopicRegistrationExecutor().execute(() -> respond(response));
+                    }
+                });
             } else {
                 failOrForward(outcome);
             }

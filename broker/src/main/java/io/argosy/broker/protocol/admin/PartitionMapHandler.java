@@ -231,16 +231,20 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
                         .thenAccept(response -> {
                             AdminStatus status = AuditEventFormatter.outcome(response);
                             if (AdminResponses.isFailure(status)) {
-                                boolean rejected = status.getCode() == AdminCode.ADMIN_CODE_FAILED_PRECONDITION
-                                        && !status.getTemporary();
                                 throw new PartError(
-                                        rejected ? PartError.Kind.REJECTED : PartError.Kind.UNFINISHED,
-                                        "broker group " + group + ": " + status.getMessage());
+                                        kindOf(status), "broker group " + group + ": " + status.getMessage());
                             }
                         });
             }
         }
         return all;
+    }
+
+    private static PartError.Kind kindOf(AdminStatus failure) {
+        if (failure.getCode() != AdminCode.ADMIN_CODE_FAILED_PRECONDITION) {
+            return PartError.Kind.UNFINISHED;
+        }
+        return failure.getTemporary() ? PartError.Kind.UNAVAILABLE : PartError.Kind.REJECTED;
     }
 
     /** Continues once the name servers know the result, or ends the call with the error. */

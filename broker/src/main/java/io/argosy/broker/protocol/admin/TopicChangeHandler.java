@@ -38,6 +38,7 @@ import io.argosy.wire.route.PartitionMap;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** Handles the admin requests that create, spread, alter and delete topics, on the leader. It proposes what a plan has accepted. */
@@ -59,20 +60,33 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             if (!groups.isEmpty()) {
                 new PartitionMapHandler(broker, clock).create(command, groups, call);
             } else if (!call.rejectIfPreconditionFails(reserveQueuesOfNewTopic(name, plan, call))) {
-                call.propose(command, TopicCommandOutcome.class, outcome -> {
-                    // The caller's next request finds the settings of the other copies.
-                    var _ = run(call)
-                            .copySettings(
-                                    plan.newestCopy(), broker.state().features().current());
-                    return responseTo(outcome, plan);
-                });
+                call.proposeAndContinue(
+                        command, TopicCommandOutcome.class, outcome -> completeCreation(outcome, plan, call));
             }
+        });
+    }
+
+    /** Pins the new copy, or gives it the settings of the other copies. The response shows whether that has succeeded. */
+    private CompletableFuture<CreateTopicResponse> completeCreation(
+            TopicCommandOutcome outcome, Accepted plan, AdminCall<?> call) {
+        if (!(outcome instanceof TopicCommandOutcome.Created(TopicView created))) {
+            return CompletableFuture.completedFuture(responseTo(outcome, plan));
+        }
+        CompletableFuture<Void> step = plan.settings().pinned().orElse(false)
+                ? run(call).tryCommand(new ConfigureTopic(clock.millis(), created.name(), TopicSettings.PIN))
+                : run(call)
+                        .copySettings(
+                                plan.newestCopy(), broker.state().features().current());
+        return step.thenApply(_ -> {
+            TopicView topic = broker.topics().topic(created.topicId()).orElse(created);
+            return responseTo(new TopicCommandOutcome.Created(topic), plan);
         });
     }
 
     /** Settings without a change time override nothing. Chosen settings get one, unless another copy has one. */
     private CreateTopic creationOf(CreateTopicRequest request, Accepted plan, AdminCall<?> call) {
-        TopicSettings settings = withReserveLimits(request.getName(), plan.settings());
+        TopicSettings settings =
+                withReserveLimits(request.getName(), plan.settings()).withPinned(Optional.empty());
         boolean chosen = request.getRetentionMillis() != 0
                 || settings.whenFull().orElseThrow()
                         != broker.leader().topicDefaults().whenFullOf(request.getName())

@@ -12,6 +12,7 @@ import io.argosy.broker.leader.topic.TopicPlan;
 import io.argosy.broker.leader.topic.TopicPlan.Accepted;
 import io.argosy.broker.leader.topic.TopicPlan.Step;
 import io.argosy.broker.leader.topic.TopicRules;
+import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminGrpc;
@@ -123,12 +124,11 @@ record TopicChangeRun(
                         rejected, () -> runInTurn(plan.steps(), step -> run(step, request), () -> next.accept(plan)));
         var change = new TopicRequestDecoder(broker).decode(request, mode != Mode.REAL);
         BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
-        // A tool that sets the change time has compared the hosts itself.
-        boolean mayBeOutdated =
-                request.getChangedMillis() == 0 && change.settings().hasClusterWideSettings();
-        if (mode == Mode.REAL && mayBeOutdated && cluster != null) {
+        if (mode == Mode.REAL && change.settings().hasClusterWideSettings() && cluster != null) {
+            // Another host can already have this change, from the same tool.
+            long beforeMillis = request.getChangedMillis() == 0 ? Long.MAX_VALUE : request.getChangedMillis();
             var copied = cluster.topicSurveyor()
-                    .findNewestCopy(change.name())
+                    .findNewestCopy(change.name(), beforeMillis)
                     .thenCompose(newest -> copySettings(newest, cluster.lowestFeatureLevel()));
             call.after(copied, _ -> decide(change, runSteps));
         } else {
@@ -144,11 +144,13 @@ record TopicChangeRun(
         var synchronizer =
                 new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups());
         var command = source.flatMap(copy -> synchronizer.toLocalCommand(copy, sharedLevel, clock.millis()));
-        if (command.isEmpty()) {
-            return completedFuture(null);
-        }
+        return command.map(this::tryCommand).orElse(completedFuture(null));
+    }
+
+    /** Completes when the command has been applied or has failed. */
+    CompletableFuture<Void> tryCommand(Command command) {
         var ended = new CompletableFuture<Void>();
-        broker.leader().proposer().propose(command.get(), _ -> ended.complete(null));
+        broker.leader().proposer().propose(command, _ -> ended.complete(null));
         return ended;
     }
 

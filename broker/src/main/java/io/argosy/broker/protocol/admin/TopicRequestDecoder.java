@@ -32,7 +32,8 @@ record TopicRequestDecoder(AdminDependencies broker) {
         settings = settings.withRetention(settings.retention().orElse(defaults.retention()))
                 .withWhenFull(settings.whenFull().orElse(defaults.whenFullOf(request.getName())));
         Source source = request.getKeepLostHost() ? Source.BROADCAST : Source.OPERATOR;
-        return new Create(request.getName(), settings, source, request.getPartitionGroupsList());
+        var creation = new Create(request.getName(), settings, source, request.getPartitionGroupsList());
+        return request.getPin() ? creation.pinned() : creation;
     }
 
     /** A spread copies the settings of another host, and so takes none of this broker group's defaults. */

@@ -95,9 +95,9 @@ record AdminChangeHandler(
         Runnable respond = () -> registrationWaiter.whenRegistered(name, queues, request::respondOk);
         submitChange(request, AdminGrpc.getCreateTopicMethod(), create.build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
             boolean isNew = created.getStatus().getCode() == ADMIN_CODE_OK;
-            // A copy without a change time takes the settings of the other hosts, which may lack the order.
-            boolean keepsOrder = !ordered || created.getTopic().getChangedMillis() != 0;
-            if (isNew && keepsOrder && alter.getPermission() == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
+            // A new copy has the settings of the other hosts.
+            boolean hasOrder = !ordered || created.getTopic().getOrdered();
+            if (isNew && hasOrder && created.getTopic().getPermission() == permission) {
                 respond.run();
                 return;
             }

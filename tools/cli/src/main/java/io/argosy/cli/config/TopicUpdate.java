@@ -110,7 +110,7 @@ record TopicUpdate(
         SortedMap<String, TopicInfo> places = new TreeMap<>(oldState.byBrokerGroup());
         spreads.forEach((host, spread) -> places.put(host, spread.getLike()));
         new TopicChangePlanner(request, places)
-                .requestsByBrokerGroup(0)
+                .requestsByBrokerGroup(cluster.brokerGroups(), 0)
                 .forEach((host, alter) -> effects.put(
                         host,
                         added.contains(host)

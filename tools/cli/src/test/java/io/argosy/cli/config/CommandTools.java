@@ -170,7 +170,7 @@ final class CommandTools {
                 || change.wanted().equals(Map.of(BROKER_GROUP, String.join(",", all)));
     }
 
-    private static String optionOf(String key, String value) {
+    static String optionOf(String key, String value) {
         boolean isFlag = key.equals(PIN)
                 || TopicCase.settingOf(key)
                         .map(setting -> setting.type().kind() == SettingType.Kind.FLAG)

@@ -119,7 +119,7 @@ final class KafkaTopicTool implements TopicTool, AutoCloseable {
                 admin.createTopics(List.of(topic.configs(configs)), options).all());
     }
 
-    private static Optional<AlterConfigOp> configOf(TopicSetting setting, String text) {
+    static Optional<AlterConfigOp> configOf(TopicSetting setting, String text) {
         if (setting.kafka().isEmpty()) {
             return Optional.empty();
         }
@@ -150,7 +150,7 @@ final class KafkaTopicTool implements TopicTool, AutoCloseable {
         return number > setting.type().max();
     }
 
-    private static Optional<Response> responseOf(KafkaFuture<Void> result) throws InterruptedException {
+    static Optional<Response> responseOf(KafkaFuture<Void> result) throws InterruptedException {
         try {
             result.get();
             return Optional.of(new Response(Verdict.ACCEPTED, "no error", List.of(), ""));

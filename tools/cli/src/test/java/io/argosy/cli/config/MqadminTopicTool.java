@@ -32,7 +32,16 @@ record MqadminTopicTool(TopicCluster cluster, String secret) implements TopicToo
     private static final Map<String, String> CLEANUP_POLICIES =
             Map.of("delete", "DELETE", "compact", "COMPACTION", "nonsense", "NONSENSE");
 
-    void awaitUserKnownTo(String brokerGroup) {
+    static MqadminTopicTool withNewUser(TopicCluster cluster, List<String> brokerGroups) throws IOException {
+        String secret = cluster.run("user create --superuser -o json", USER)
+                .assertSucceeded()
+                .text("secret");
+        var tool = new MqadminTopicTool(cluster, secret);
+        brokerGroups.forEach(tool::awaitUserKnownTo);
+        return tool;
+    }
+
+    private void awaitUserKnownTo(String brokerGroup) {
         await().until(() ->
                 call(brokerGroup, RequestCode.LIST_GROUP_CONFIGS, Map.of()).code() == 0);
     }
@@ -117,7 +126,7 @@ record MqadminTopicTool(TopicCluster cluster, String secret) implements TopicToo
         return Optional.of(fields);
     }
 
-    private RemotingSocket.ReceivedFrame call(String brokerGroup, RequestCode code, Map<String, String> fields)
+    RemotingSocket.ReceivedFrame call(String brokerGroup, RequestCode code, Map<String, String> fields)
             throws IOException {
         int port = URI.create("//" + cluster.brokerAddress(brokerGroup)).getPort();
         try (var socket = new RemotingSocket(port, USER, secret)) {

@@ -7,7 +7,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
-import io.argosy.cli.TestClusters;
 import io.argosy.cli.TopicCluster;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ClusterDescription.Group;
@@ -21,6 +20,7 @@ import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.topic.TopicSetting;
 import io.argosy.wire.topic.TopicValues;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -82,17 +82,24 @@ final class StoredTopics implements AutoCloseable {
         } else if (type == TopicType.TOPIC_TYPE_PRIORITY) {
             message.priority(0);
         }
-        try (ArgosyClient client = TestClusters.client(cluster.nameServerAddress());
+        try (ArgosyClient client = cluster.openClient();
                 var producer = client.producer().build()) {
             producer.send(message.build());
         }
     }
 
     private Map<String, TopicInfo> copiesOf(String topic) {
+        return copiesOf(topic, brokerGroups.keySet());
+    }
+
+    Map<String, TopicInfo> copiesOf(String topic, Collection<String> hosts) {
         Map<String, TopicInfo> copies = new TreeMap<>();
-        brokerGroups.forEach((name, group) -> CommandFailure.emptyIfNotFound(
-                        () -> admin.forGroup(group).describeTopic(topic, false).getTopic())
-                .ifPresent(copy -> copies.put(name, copy)));
+        for (String host : hosts) {
+            CommandFailure.emptyIfNotFound(() -> admin.forGroup(group(host))
+                            .describeTopic(topic, false)
+                            .getTopic())
+                    .ifPresent(copy -> copies.put(host, copy));
+        }
         return copies;
     }
 

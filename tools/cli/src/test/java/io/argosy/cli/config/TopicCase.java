@@ -117,7 +117,7 @@ record TopicCase(int brokerGroups, Map<String, String> existing, boolean hasUnre
         return values;
     }
 
-    private static List<String> ordinaryTexts(TopicSetting setting) {
+    static List<String> ordinaryTexts(TopicSetting setting) {
         SettingType type = setting.type();
         return switch (type.kind()) {
             case CHOICE -> List.copyOf(type.words().keySet());

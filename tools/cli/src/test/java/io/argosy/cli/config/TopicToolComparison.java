@@ -37,11 +37,7 @@ final class TopicToolComparison implements AutoCloseable {
             lifecycle.onStop("console", console);
             var kafka = new KafkaTopicTool(cluster);
             lifecycle.onStop("Kafka client", kafka);
-            String secret = cluster.run("user create --superuser -o json", MqadminTopicTool.USER)
-                    .assertSucceeded()
-                    .text("secret");
-            var mqadmin = new MqadminTopicTool(cluster, secret);
-            TopicCase.firstBrokerGroups(brokerGroups).forEach(mqadmin::awaitUserKnownTo);
+            var mqadmin = MqadminTopicTool.withNewUser(cluster, TopicCase.firstBrokerGroups(brokerGroups));
             console.awaitConnected();
             tools = List.of(
                     new CommandTools.Apply(cluster, directory), new CommandTools.Cli(cluster), console, kafka, mqadmin);

@@ -173,10 +173,6 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
 
     private Map<Group, AlterTopicRequest> checkedRequests(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Group> groups = fanOut.groups(admin);
-        if (fanOut.hasGroupSelection() && groups.size() > 1) {
-            // A change time would tell the only selected host that all other hosts get the change too.
-            groups = currentSettings(admin, fanOut, groups).groups();
-        }
         Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !addsQueues && !growsMap(admin, groups.get(0))
                 ? Map.of(groups.get(0), request)
                 : requestsByGroup(
@@ -262,7 +258,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         TopicChangePlanner planner =
                 new TopicChangePlanner(change.toBuilder().setQueueCount(queues).build(), places);
         CommandFailure.rejectIfPresent(planner.validationError());
-        Map<String, AlterTopicRequest> byName = planner.requestsByBrokerGroup(nowMillis);
+        Map<String, AlterTopicRequest> byName = planner.requestsByBrokerGroup(topic.groups(), nowMillis);
         Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
         topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));
         return requests;

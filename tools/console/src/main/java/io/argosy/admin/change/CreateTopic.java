@@ -64,6 +64,7 @@ public record CreateTopic(
             if (created.json().path("pinned").asBoolean()) {
                 return created;
             }
+            // The topic existed before, or the broker is older.
             created.notes().forEach(fanOut::printNote);
             try {
                 return pin.apply(admin, fanOut);
@@ -107,7 +108,7 @@ public record CreateTopic(
         }
         List<GroupResult<CreateTopicResponse>> responses = mayBeNew && pinned && targets.size() > 1
                 ? createParts(admin, fanOut, targets)
-                : createCopies(admin, fanOut, targets, mayBeNew && targets.size() > 1);
+                : createCopies(admin, fanOut, targets, mayBeNew && targets.size() > 1, pinned && targets.size() == 1);
         TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(responses, CreateTopicResponse::getTopic);
         if (responses.stream().map(GroupResult::response).allMatch(this::existsAsRequested)) {
             if (queueCount != null && queueCount != topic.totalQueueCount()) {
@@ -200,10 +201,11 @@ public record CreateTopic(
         return takers.subList(0, count);
     }
 
-    /** After an error, the creation itself gets the broker's verdict. */
+    /** A user who may not describe the topic gets the broker's verdict from the creation itself, which is audited. */
     private Optional<TopicInfo> findIfPossible(AdminClient admin, Group host) {
         return CommandFailure.emptyOnFailure(
-                _ -> true, () -> admin.forGroup(host).describeTopic(name, false).getTopic());
+                failure -> failure.isNotFound() || failure.isPermanent(),
+                () -> admin.forGroup(host).describeTopic(name, false).getTopic());
     }
 
     /** All copies share their settings and their pin. Brokers accept a copy beside an import, because a migration creates those. */
@@ -234,10 +236,12 @@ public record CreateTopic(
 
     /** A host that rejects a dry run gets its request first, so that its audit log records the error, and no other gets a copy. */
     private List<GroupResult<CreateTopicResponse>> createCopies(
-            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> hosts, boolean needsDryRun) {
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> hosts, boolean needsDryRun, boolean pinned) {
         List<Integer> shares = TopicChangePlanner.initialQueueCounts(
                 settings.getType(), queueCount == null ? 0 : queueCount, hosts.size());
-        Function<Group, CreateTopicRequest> requests = host -> request(shares.get(hosts.indexOf(host)));
+        Function<Group, CreateTopicRequest> requests = host -> request(shares.get(hosts.indexOf(host))).toBuilder()
+                .setPin(pinned)
+                .build();
         Map<Boolean, List<Group>> byVerdict = hosts.stream()
                 .collect(Collectors.partitioningBy(
                         host -> !needsDryRun || passesDryRun(admin, host, requests.apply(host))));

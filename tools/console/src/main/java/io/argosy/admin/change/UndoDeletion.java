@@ -17,7 +17,6 @@ import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DeletedInfo;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.DescribeTopicResponse;
-import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.UndeleteResponse;
@@ -63,9 +62,10 @@ public record UndoDeletion(
      * @param changedMillis when the topic's settings were last changed or it was restored with {@code --replace}; 0 if
      *     unknown
      * @param fifo whether it is a FIFO topic
+     * @param mapUuid identifies the partition map of which it is a part; empty if it has none
      */
     private record ConflictingResource(
-            long messageCount, boolean restorable, int id, long changedMillis, boolean fifo) {}
+            long messageCount, boolean restorable, int id, long changedMillis, boolean fifo, String mapUuid) {}
 
     public UndoDeletion {
         CommandFailure.throwUsageErrorIf(
@@ -171,7 +171,7 @@ public record UndoDeletion(
         if (kind == Kind.GROUP) {
 
             DescribeGroupResponse group = admin.forGroup(brokerGroup).describeGroup(taken);
-            return new ConflictingResource(0, group.getCanComeBack(), group.getGroupId(), 0, false);
+            return new ConflictingResource(0, group.getCanComeBack(), group.getGroupId(), 0, false, "");
         }
         DescribeTopicResponse topic = admin.forGroup(brokerGroup).describeTopic(taken, false);
         return new ConflictingResource(
@@ -179,15 +179,12 @@ public record UndoDeletion(
                 topic.getCanComeBack(),
                 topic.getTopic().getTopicId(),
                 topic.getTopic().getChangedMillis(),
-                topic.getTopic().getType() == TopicType.TOPIC_TYPE_FIFO);
+                topic.getTopic().getType() == TopicType.TOPIC_TYPE_FIFO,
+                topic.getTopic().getPartitionMap().getTopicUuid());
     }
 
-    private Object delete(AdminClient admin, Group brokerGroup, String name) {
-        // With this flag, a part passes the request on to its owner.
-        boolean isPart = kind == Kind.TOPIC
-                && CreateTopic.find(admin, brokerGroup, name)
-                        .filter(TopicInfo::hasPartitionMap)
-                        .isPresent();
+    /** @param isPart whether the broker group passes the request on to the owner of a partition map, which deletes all parts */
+    private Object delete(AdminClient admin, Group brokerGroup, String name, boolean isPart) {
         var topic = DeleteTopicRequest.newBuilder()
                 .setName(name)
                 .setRequireAllGroups(isPart)
@@ -240,18 +237,25 @@ public record UndoDeletion(
      */
     private void deleteConflictingResources(
             AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
-        List<Group> safe = new ArrayList<>();
+        List<Group> copies = new ArrayList<>();
+        Map<String, Group> onePartByMap = new LinkedHashMap<>();
         for (GroupResult<ConflictingResource> other : findConflictingResources(admin, fanOut, groups, name)) {
-            if (other.response().restorable()) {
-                safe.add(other.group());
-            } else {
+            if (!other.response().restorable()) {
                 fanOut.reportSkipped(
                         "broker group " + other.group().name(), CommandFailure.rejected(notRestorableText(name)));
+            } else if (other.response().mapUuid().isEmpty()) {
+                copies.add(other.group());
+            } else {
+                onePartByMap.putIfAbsent(other.response().mapUuid(), other.group());
             }
         }
-        if (!safe.isEmpty()) {
+        copies.addAll(onePartByMap.values());
+        if (!copies.isEmpty()) {
             fanOut.applyChange(
-                    admin, safe, brokerGroup -> CommandFailure.emptyIfNotFound(() -> delete(admin, brokerGroup, name)));
+                    admin,
+                    copies,
+                    host -> CommandFailure.emptyIfNotFound(
+                            () -> delete(admin, host, name, onePartByMap.containsValue(host))));
         }
     }
 

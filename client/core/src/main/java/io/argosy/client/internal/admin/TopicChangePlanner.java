@@ -1,5 +1,6 @@
 package io.argosy.client.internal.admin;
 
+import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
@@ -119,7 +120,6 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
 
     /** Returns the reason why the change is invalid, or empty if it is valid. */
     public Optional<String> validationError() {
-
         // Older brokers do not check this.
         var asked = TopicInfo.newBuilder().setType(change.getType()).setCompaction(change.getCompaction());
         if (topicInfoByBrokerGroup.size() > 1
@@ -152,17 +152,18 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                 .map(copy -> parts.ownerOf(copy.getKey()));
     }
 
-    /** Returns one request for each broker group that hosts the topic, by the group's name. */
-    public SortedMap<String, AlterTopicRequest> requestsByBrokerGroup(long nowMillis) {
-        List<Integer> counts = isPriority(change.getType(), topicInfoByBrokerGroup.values())
-                ? Collections.nCopies(topicInfoByBrokerGroup.size(), change.getQueueCount())
-                : TopicPlacementPolicy.queueCountsAfterGrowth(queueCounts(), change.getQueueCount());
-        Iterator<Integer> grown = counts.iterator();
+    /**
+     * Returns one request for each broker group that hosts the topic, by the group's name.
+     *
+     * @param brokerGroups must include the hosts
+     */
+    public SortedMap<String, AlterTopicRequest> requestsByBrokerGroup(List<Group> brokerGroups, long nowMillis) {
+        Map<String, Integer> counts = queueCountsAfterChange(brokerGroups);
         SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();
         topicInfoByBrokerGroup.forEach((where, topic) -> requests.put(
                 where,
                 SettingsRequestBuilder.alterTopicRequest(change, topic, topicInfoByBrokerGroup.values(), nowMillis)
-                        .setQueueCount(change.getQueueCount() == 0 ? 0 : grown.next())
+                        .setQueueCount(counts.getOrDefault(where, 0))
                         .build()));
         mapOwner()
                 .ifPresent(owner -> requests.replaceAll((where, request) -> where.equals(owner)
@@ -176,6 +177,34 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                                 .clearPin()
                                 .build()));
         return requests;
+    }
+
+    /** Omits the hosts that keep their count. A draining host gets queues only as priority levels, or if no other host can. */
+    private Map<String, Integer> queueCountsAfterChange(List<Group> brokerGroups) {
+        Map<String, Integer> counts = new TreeMap<>();
+        if (change.getQueueCount() == 0) {
+            return counts;
+        }
+        if (isPriority(change.getType(), topicInfoByBrokerGroup.values())) {
+            topicInfoByBrokerGroup.keySet().forEach(host -> counts.put(host, change.getQueueCount()));
+            return counts;
+        }
+        List<Group> hosts = brokerGroups.stream()
+                .filter(group -> topicInfoByBrokerGroup.containsKey(group.name()))
+                .toList();
+        List<String> growing = BrokerGroupChooser.names(BrokerGroupChooser.nonDrainingGroups(hosts));
+        int total = change.getQueueCount();
+        for (var copy : topicInfoByBrokerGroup.entrySet()) {
+            if (growing.contains(copy.getKey())) {
+                counts.put(copy.getKey(), copy.getValue().getQueueCount());
+            } else {
+                total -= copy.getValue().getQueueCount();
+            }
+        }
+        Iterator<Integer> grown = TopicPlacementPolicy.queueCountsAfterGrowth(List.copyOf(counts.values()), total)
+                .iterator();
+        counts.replaceAll((_, _) -> grown.next());
+        return counts;
     }
 
     private List<Integer> queueCounts() {
