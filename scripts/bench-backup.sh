@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the continuous backup, the replay and the promotion of a standby, on dedicated clusters.
+# Measures the continuous backup, the replay and the promotion of a standby, and offloading, on dedicated clusters.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/bench-common.sh"
@@ -9,7 +9,7 @@ usage() {
 Usage: scripts/bench-backup.sh [--parts PART,...] [--rate MB] [--rounds N] [--time-percent N] [--dir DIR]
                                [--backup-dir DIR] [--base-port PORT] [--replicas N] [--idle-poll]
 
-Measures an encrypted backup to a directory under a steady load, and prints every round and the medians. Each part takes
+Measures an encrypted backup and offloading, and prints every round and the medians. Each part takes
 up to nine minutes on two idle cores. The script needs 30 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
@@ -18,9 +18,13 @@ up to nine minutes on two idle cores. The script needs 30 GB of free disk space,
                                   recovery point
                        replay     the rate and the memory of three replicas that replay a backup
                        promotion  the take-over by a standby after the primary was killed
-                       offload    the send rate while every byte is offloaded, and the time to add a replica
+                       offload    the send rate while every byte is offloaded
+                       recovery   a wiped replica, a machine move and a copy, with 1 and 10 GiB offloaded
+                       reads      replays and 64 readers of offloaded messages with 50 ms per store request, and tail
+                                  reads during an outage of the store
   --rate MB          load in MB/s (default 50)
-  --rounds N         rounds per part (default 40 for latency, 8 for offload, 2 for replay and promotion; memory has one)
+  --rounds N         rounds per part (default 40 for latency, 8 for offload, 4 for reads, 2 for replay and promotion,
+                     1 for recovery; memory has one)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-backup)
   --backup-dir DIR   existing directory below which the backup is written, for example on another disk (default: --dir)
@@ -30,12 +34,13 @@ up to nine minutes on two idle cores. The script needs 30 GB of free disk space,
   --idle-poll        keep idle cores spinning at the lowest priority, like the kernel option idle=poll. In a virtual
                      machine, waking an idle core can take milliseconds, which hides small differences in latency
 
-Exit codes: 1 if a send failed, the leader changed or the backup had a gap, 2 for an invalid option.
+Exit codes: 1 if a send failed, a read returned a wrong message, the leader changed or the backup had a gap, 2 for an
+invalid option.
 EOF
 }
 
-dir=$PWD/data/bench-backup backup_parent='' base_port=24700 parts=latency,memory,replay,promotion,offload options=()
-idle_poll=''
+dir=$PWD/data/bench-backup backup_parent='' base_port=24700 options=() idle_poll=''
+parts=latency,memory,replay,promotion,offload,recovery,reads
 while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
@@ -52,8 +57,8 @@ while [ $# -gt 0 ]; do
 done
 for part in ${parts//,/ }; do
   case $part in
-    latency | memory | replay | promotion | offload) ;;
-    *) reject "--parts takes latency, memory, replay, promotion and offload, not '$part'" ;;
+    latency | memory | replay | promotion | offload | recovery | reads) ;;
+    *) reject "--parts takes latency, memory, replay, promotion, offload, recovery and reads, not '$part'" ;;
   esac
 done
 [ -z "$backup_parent" ] || [ -d "$backup_parent" ] || reject "--backup-dir: there is no directory $backup_parent"
@@ -64,7 +69,7 @@ scratch=''
 delete_clusters() {
   wipe_cluster "$dir/primary"
   wipe_cluster "$dir/second/primary"
-  rm -rf "$dir/standby" "$dir"/{.,second}/{primary,backup.key} ${scratch:+"$scratch"}
+  rm -rf "$dir"/{standby,machines,copy} "$dir"/{.,second}/{primary,backup.key} ${scratch:+"$scratch"}
 }
 prepare_benchmark
 scratch=$(mktemp -d "${backup_parent:-$dir}/backup.XXXXXX")

@@ -68,7 +68,8 @@ run_benchmark() {
   build_class_archive
   echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
   echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: $1" | tee -a "$dir/results.txt"
-  run_logged "$dir/results.txt" "$(jdk_java)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData \
+  # shellcheck disable=SC2046
+  run_logged "$dir/results.txt" "$(jdk_java)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData $(native_access_flags) \
     -cp "$harness_path" io.argosy.benchmarks.harness.HarnessMain "${@:2}" --dir "$dir"
 }
 

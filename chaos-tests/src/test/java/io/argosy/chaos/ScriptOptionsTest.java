@@ -30,7 +30,7 @@ class ScriptOptionsTest {
             catchup.sh --mob 1            | unknown option --mob
             loads.sh --minutes 0          | --minutes takes a number from 1 to 1000, not '0'
             quickstart.sh --messages 0    | --messages takes a number from 1 to 999999999, not '0'
-            bench-backup.sh --parts x     | --parts takes latency, memory, replay, promotion and offload, not 'x'
+            bench-backup.sh --parts x     | --parts takes latency, memory, replay, promotion, offload, recovery and reads, not 'x'
             bench-failover.sh --parts x   | --parts has an unknown name in 'x'
             bench-hosts.sh --baseline x   | --baseline needs the part costs
             bench-reserve.sh --parts x    | --parts takes latency, memory, history, queues, full and unread, not 'x'

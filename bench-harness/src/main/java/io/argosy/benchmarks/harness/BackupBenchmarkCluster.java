@@ -10,6 +10,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,9 +60,15 @@ final class BackupBenchmarkCluster implements AutoCloseable {
 
     /** Starts the primary cluster with an encrypted backup that is configured, but not enabled. */
     static BackupBenchmarkCluster start(Setup setup, String logSize, int replicas) throws Exception {
+        return start(setup, logSize, replicas, Map.of("ARGOSY_BACKUP_URL", "file:" + setup.backupDirectory));
+    }
+
+    /** Like the other method, with the environment variables that select the store. */
+    static BackupBenchmarkCluster start(Setup setup, String logSize, int replicas, Map<String, String> store)
+            throws Exception {
         BackupBenchmarkCluster cluster = new BackupBenchmarkCluster(setup, replicas);
         try {
-            cluster.startPrimary(logSize);
+            cluster.startPrimary(logSize, store);
             return cluster;
         } catch (Exception e) {
             try (cluster) {
@@ -70,16 +77,13 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         }
     }
 
-    private void startPrimary(String logSize) throws Exception {
+    private void startPrimary(String logSize, Map<String, String> store) throws Exception {
         Files.createDirectories(setup.workDirectory);
         primary.runCli("backup", "keygen", keyFile.toString());
-        primary.start(Map.of(
-                "ARGOSY_RAFT_MAX_BYTES",
-                logSize,
-                "ARGOSY_BACKUP_URL",
-                "file:" + setup.backupDirectory,
-                "ARGOSY_BACKUP_KEY_FILE",
-                keyFile.toString()));
+        Map<String, String> settings = new HashMap<>(store);
+        settings.put("ARGOSY_RAFT_MAX_BYTES", logSize);
+        settings.put("ARGOSY_BACKUP_KEY_FILE", keyFile.toString());
+        primary.start(settings);
     }
 
     MeasuredCluster primary() {
@@ -98,6 +102,14 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     double leaderMetric(String name) throws IOException, InterruptedException {
         return Optional.ofNullable(leaderMetrics().get(name))
                 .orElseThrow(() -> new IOException("the leader has no metric " + name));
+    }
+
+    /** Returns the CPU time that the primary cluster's processes have used. */
+    double serverCpuSeconds() {
+        return primary.resourceUsageMeter().serverPids().values().stream()
+                .mapToDouble(pid ->
+                        ProcStatReader.ofThisMachine().processCpuSeconds(pid).orElseThrow())
+                .sum();
     }
 
     double leaderPeakMebibytes() {
@@ -218,7 +230,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         return primary.replicaPort(REPLICAS + replica) + portOffset;
     }
 
-    private static String quoteYaml(Object yamlValue) {
+    static String quoteYaml(Object yamlValue) {
         return "'" + yamlValue.toString().replace("'", "''") + "'";
     }
 }

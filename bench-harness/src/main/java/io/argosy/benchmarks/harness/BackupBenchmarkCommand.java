@@ -21,7 +21,9 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
         MEMORY,
         REPLAY,
         PROMOTION,
-        OFFLOAD
+        OFFLOAD,
+        RECOVERY,
+        READS
     }
 
     @Mixin
@@ -52,6 +54,9 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
                 case REPLAY -> benchmark.measureReplay();
                 case PROMOTION -> benchmark.measurePromotion();
                 case OFFLOAD -> new OffloadBenchmark(setup, options.scaleFactor()).measure(options.roundsOr(8));
+                case RECOVERY ->
+                    new OffloadedRecoveryBenchmark(setup, options.scaleFactor()).measure(options.roundsOr(1));
+                case READS -> new OffloadedReadBenchmark(setup, options.scaleFactor()).measure(options.roundsOr(4));
             }
         }
         return 0;

@@ -5,13 +5,12 @@ import static io.argosy.benchmarks.harness.BackupBenchmarkCluster.REPLICAS;
 
 import io.argosy.benchmarks.Driver;
 import io.argosy.benchmarks.MedianAndRange;
-import io.argosy.benchmarks.ProcStatReader;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Compares the send rate of a cluster that offloads every byte with that of a cluster without a backup, which deletes its oldest
- * messages. It then adds a replica to the first cluster. benchmarks/README.md describes the method.
+ * messages. benchmarks/README.md describes the method.
  *
  * @param dataSizeFactor the factor by which the bytes per round are multiplied
  */
@@ -55,7 +54,6 @@ record OffloadBenchmark(BackupBenchmarkCluster.Setup setup, double dataSizeFacto
             print(
                     "offloading against plain: median %.2f, range %.2f to %.2f",
                     ratio.median(), ratio.min(), ratio.max());
-            measureNewReplica(offloading, (rounds + WARM_UP_ROUNDS) * roundBytes());
         }
     }
 
@@ -66,30 +64,14 @@ record OffloadBenchmark(BackupBenchmarkCluster.Setup setup, double dataSizeFacto
     private Round send(BackupBenchmarkCluster cluster) throws Exception {
         try (Driver driver = cluster.primary().openDriver();
                 Driver.Sender sender = driver.sender()) {
-            double cpuSeconds = serverCpuSeconds(cluster);
+            double cpuSeconds = cluster.serverCpuSeconds();
             long startNanos = System.nanoTime();
             BulkLoad.send(sender, List.of(TOPIC), QUEUES, roundBytes());
             double megabytesPerSecond = roundBytes() * 1000.0 / (System.nanoTime() - startNanos);
             // This also fails after a gap in the backup. The other cluster must not pay for the rest of this round.
             MeasuredCluster.await(
                     "the end of offloading", () -> cluster.leaderMetric("argosy_offload_waiting_bytes") == 0);
-            return new Round(megabytesPerSecond, (serverCpuSeconds(cluster) - cpuSeconds) * (1 << 30) / roundBytes());
+            return new Round(megabytesPerSecond, (cluster.serverCpuSeconds() - cpuSeconds) * (1 << 30) / roundBytes());
         }
-    }
-
-    private static double serverCpuSeconds(BackupBenchmarkCluster cluster) {
-        return cluster.primary().resourceUsageMeter().serverPids().values().stream()
-                .mapToDouble(pid ->
-                        ProcStatReader.ofThisMachine().processCpuSeconds(pid).orElseThrow())
-                .sum();
-    }
-
-    private static void measureNewReplica(BackupBenchmarkCluster cluster, long sentBytes) {
-        long startNanos = System.nanoTime();
-        // The ports of replica 4 belong to the second cluster's name server.
-        cluster.primary().addReplica(2 * (REPLICAS + 1));
-        print(
-                "a new replica became a voter after %.1f s, with %.1f GiB of messages",
-                (System.nanoTime() - startNanos) / 1e9, (double) sentBytes / (1 << 30));
     }
 }
