@@ -137,6 +137,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                         "cannot drain the last active broker group; start another broker group first. To move this"
                                 + " broker group to other machines, use 'argosy raft replace'");
             }
+            requireNoImport(group, admin);
             List<Group> draining =
                     all.stream().filter(other -> !staying.contains(other)).toList();
             ObjectNode body = JsonDocuments.newObject().put("name", name);
@@ -186,6 +187,17 @@ public final class BrokerGroupCommand extends ParentCommand {
                                     : ", and " + TextFormatting.formatCount(spread.size(), "topic")
                                             + " got queues in other broker groups")
                             + "; 'argosy broker-group list' shows what is left in it");
+        }
+
+        /** Nobody can consume a copy, and it never expires, so the drain could not end. */
+        private void requireNoImport(Group group, AdminClient admin) {
+            CommandFailure.rejectIfPresent(admin.forGroup(group).topics("", /* withFigures= */ false).stream()
+                    .filter(topic -> topic.settings().getImporting())
+                    .findFirst()
+                    .map(topic -> "cannot drain broker group " + name + " while topic "
+                            + topic.settings().getName()
+                            + " is being copied to it from RocketMQ; first run 'argosy migrate rocketmq cut-over' or"
+                            + " 'argosy migrate rocketmq abandon'"));
         }
     }
 

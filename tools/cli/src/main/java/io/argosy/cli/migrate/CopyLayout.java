@@ -2,7 +2,10 @@ package io.argosy.cli.migrate;
 
 import io.argosy.cli.migrate.BrokerMapping.Part;
 import io.argosy.cli.migrate.BrokerMapping.Segment;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * The source of a topic's queues. Each part of the copy stores the whole layout.
@@ -22,6 +25,18 @@ record CopyLayout(
 
     CopyLayout asAbandoned() {
         return new CopyLayout(nameServers, cluster, topic, beginMillis, true, parts);
+    }
+
+    /** Returns a sentence with the remedy if a part is in one of these draining broker groups, whose queues producers omit. */
+    Optional<String> drainProblem(Set<String> draining) {
+        return parts.stream()
+                .map(Part::brokerGroup)
+                .filter(draining::contains)
+                .findFirst()
+                .map(brokerGroup -> "topic " + topic + " cannot move to broker group " + brokerGroup
+                        + ", which is being drained, so keys would change their queues; run 'argosy broker-group undrain "
+                        + ShellQuoting.quoteLastArgument(brokerGroup)
+                        + "', or copy the topic to another broker group with --map");
     }
 
     List<Segment> segments() {

@@ -17,7 +17,12 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
     record Start(CreateTopicRequest topic, TopicPermission permission, CopyLayout layout) {}
 
     /** Runs all checks, and changes nothing. */
-    Start plan(SourceTopics source, String topic, Set<String> brokerGroups, List<TargetTopic> existing) {
+    Start plan(
+            SourceTopics source,
+            String topic,
+            Set<String> brokerGroups,
+            Set<String> draining,
+            List<TargetTopic> existing) {
         CommandFailure.rejectIfPresent(
                 source.obstacleOf(topic).map(obstacle -> "topic " + topic + " cannot be copied: " + obstacle));
         CopyLayout layout = existing.stream()
@@ -30,6 +35,7 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                         migration.clock().millis(),
                         /* abandoned= */ false,
                         partsOf(topic, source.segmentsOf(topic), brokerGroups, existing)));
+        CommandFailure.rejectIfPresent(layout.drainProblem(draining));
         CreateTopicRequest definition = source.definitionOf(
                 topic, layout.parts(), existing.stream().findFirst().map(TargetTopic::info));
         existing.forEach(part -> CommandFailure.rejectIfPresent(problemOf(part, layout)

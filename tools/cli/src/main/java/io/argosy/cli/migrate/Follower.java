@@ -168,8 +168,10 @@ final class Follower {
         Map<String, List<TargetTopic>> existing =
                 migration.target().describe(topics).stream().collect(Collectors.groupingBy(TargetTopic::name));
         Set<String> brokerGroups = migration.target().brokerGroups();
+        Set<String> draining = migration.target().drainingBrokerGroups();
         List<CopyStarter.Start> starts = topics.stream()
-                .map(topic -> starter.plan(source, topic, brokerGroups, existing.getOrDefault(topic, List.of())))
+                .map(topic ->
+                        starter.plan(source, topic, brokerGroups, draining, existing.getOrDefault(topic, List.of())))
                 .toList();
         Workers.forEach(starts, starter::begin);
     }

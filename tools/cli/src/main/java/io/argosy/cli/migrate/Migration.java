@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
@@ -54,12 +55,14 @@ record Migration(
         return broker(queue.origin().broker()).bounds(queue.origin().queue());
     }
 
-    /** Returns a sentence for each change that keeps unopened copies from being cut over: other queues, or missing offsets. */
+    /** Returns a sentence for each change that keeps unopened copies from being cut over: other queues, missing offsets, or a drain. */
     List<String> mismatchesOf(List<TopicCopy> copies) {
         SourceTopics topics = SourceTopics.of(source);
         List<String> mismatches = new ArrayList<>();
         List<QueueCopy> queues = new ArrayList<>();
+        Set<String> draining = target.drainingBrokerGroups();
         for (TopicCopy copy : copies) {
+            copy.layout().drainProblem(draining).ifPresent(mismatches::add);
             topics.queueChangeSince(copy).ifPresentOrElse(mismatches::add, () -> queues.addAll(copy.queues()));
         }
         Workers.map(queues, queue -> queue.mismatchWith(boundsOf(queue)))

@@ -44,6 +44,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The requests of a migration to Argosy. Each is safe to repeat, and is retried through a change of leader. Thread-safe. */
 final class TargetCluster {
@@ -64,6 +65,11 @@ final class TargetCluster {
         admin.groups().forEach(group -> found.put(group.name(), group));
         groups = found;
         return found.keySet();
+    }
+
+    /** Returns the names of the broker groups that are being drained now. */
+    Set<String> drainingBrokerGroups() {
+        return admin.groups().stream().filter(Group::leaving).map(Group::name).collect(Collectors.toSet());
     }
 
     /** Returns all topics that take part in a migration. */
