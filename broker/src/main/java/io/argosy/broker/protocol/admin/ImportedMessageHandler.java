@@ -19,6 +19,7 @@ import io.argosy.proto.v1.ReadImportedResponse;
 import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import java.io.IOException;
@@ -55,10 +56,17 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
         }
         List<Copy> copies = new ArrayList<>();
         long bytes = 0;
+        int queueId = request.getQueueId();
         for (ImportedMessage message : request.getMessagesList()) {
             Copy copy;
             try {
-                copy = convert(request, topic, message);
+                int wanted = queueOf(request, topic, message);
+                if (!copies.isEmpty() && wanted != queueId) {
+                    call.end(AdminResponses.invalid("each message group needs a request of its own"));
+                    return;
+                }
+                queueId = wanted;
+                copy = convert(request, topic, queueId, message);
             } catch (IllegalArgumentException e) {
                 call.respond(response.setInvalidIndex(copies.size())
                         .setInvalidReason(String.valueOf(e.getMessage()))
@@ -80,10 +88,9 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
             }
         };
         if (request.hasCursor()) {
-            importer()
-                    .schedule(topic, request.getQueueId(), ImportHandler.decode(request.getCursor()), copies, listener);
+            importer().schedule(topic, queueId, ImportHandler.decode(request.getCursor()), copies, listener);
         } else {
-            importer().append(topic, request.getQueueId(), request.getFirstOffset(), copies, listener);
+            importer().append(topic, queueId, request.getFirstOffset(), copies, listener);
         }
     }
 
@@ -105,13 +112,24 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
         return conditionProblem.or(() -> ImportHandler.queueProblem(topic, request.getQueueId()));
     }
 
+    /** A delayed message of a FIFO topic goes to the queue of its message group, whose later messages would otherwise overtake it. */
+    private static int queueOf(ImportMessagesRequest request, TopicView topic, ImportedMessage message) {
+        if (!request.hasCursor() || !topic.isFifo()) {
+            return request.getQueueId();
+        }
+        String messageGroup = StoredRemotingMessage.decode(message.getRecord().asReadOnlyByteBuffer())
+                .properties()
+                .getOrDefault(RemotingProperties.ORDER_KEY, "");
+        return topic.queueOfMessageGroup(BytesHash.ofTag(messageGroup));
+    }
+
     /** @throws IllegalArgumentException if the message cannot be stored */
-    private Copy convert(ImportMessagesRequest request, TopicView topic, ImportedMessage message) {
+    private Copy convert(ImportMessagesRequest request, TopicView topic, int queueId, ImportedMessage message) {
         if (request.hasFirstOffset() && message.getRecord().isEmpty()) {
             return Copy.SKIPPED;
         }
         var source = StoredRemotingMessage.decode(message.getRecord().asReadOnlyByteBuffer());
-        ImportedMessageCodec codec = codecOf(topic, request.getQueueId());
+        ImportedMessageCodec codec = codecOf(topic, queueId);
         if (request.hasFirstOffset()) {
             return importer().validate(topic, codec.toStored(source, OptionalLong.empty()), source.storeMillis());
         }
@@ -128,7 +146,7 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
                 .topic(message.getOriginTopic())
                 .filter(origin -> origin.isFifo() && hasMessageGroup)
                 .orElse(topic);
-        ByteBuffer stored = codecOf(sentTo, request.getQueueId()).toStored(source, OptionalLong.empty());
+        ByteBuffer stored = codecOf(sentTo, queueId).toStored(source, OptionalLong.empty());
         Copy copy = importer().validate(sentTo, stored, dueMillis);
         return new Copy(asDeadLetter(copy, topic, message, source), copy.tagHash(), /* millis= */ 0);
     }

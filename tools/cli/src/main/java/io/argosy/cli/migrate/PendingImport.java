@@ -16,8 +16,10 @@ import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
@@ -365,14 +367,22 @@ final class PendingImport {
             int done = 0;
             while (done < items.size()) {
                 List<SourceMessage> batch = SourceMessage.firstBatchOf(records.subList(done, records.size()));
-                done += storeFirst(cursor, items.subList(done, items.size()), batch);
+                while (!batch.isEmpty()) {
+                    int count = storeFirst(cursor, items.subList(done, items.size()), batch);
+                    batch = batch.subList(count, batch.size());
+                    done += count;
+                }
             }
         }
 
         /** Stores or skips at least the first message, and returns their number. */
         private int storeFirst(Cursor cursor, List<PendingItem> items, List<SourceMessage> batch) {
+            // A request is for one queue, which in a FIFO topic the broker chooses by the message group.
+            boolean isFifo = cursor.topic().info().getType() == TopicType.TOPIC_TYPE_FIFO;
             List<SourceMessage> usable = batch.stream()
                     .takeWhile(message -> message.record().isPresent())
+                    .takeWhile(message -> !isFifo
+                            || message.messageGroup().equals(batch.getFirst().messageGroup()))
                     .toList();
             if (usable.isEmpty()) {
                 skip(cursor, items.get(0), batch.get(0));

@@ -2,6 +2,7 @@ package io.argosy.cli.migrate;
 
 import com.google.protobuf.ByteString;
 import io.argosy.server.remoting.ImportedContent;
+import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +38,12 @@ record SourceMessage(ByteString raw, Optional<StoredRemotingMessage> record, Byt
 
     static SourceMessage unusable(ByteString raw, String problem) {
         return new SourceMessage(raw, Optional.empty(), ByteString.EMPTY, problem);
+    }
+
+    /** Returns an empty string if the message has none. */
+    String messageGroup() {
+        return record.map(found -> found.properties().getOrDefault(RemotingProperties.ORDER_KEY, ""))
+                .orElse("");
     }
 
     /** Returns the first of the records, as many as fit in a request. Only these are decompressed. */
