@@ -1,5 +1,6 @@
 package io.argosy.cli.migrate;
 
+import com.google.protobuf.ByteString;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
@@ -9,6 +10,7 @@ import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.proto.v1.ReadImportedResponse;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.text.Durations;
 import java.time.Duration;
@@ -298,13 +300,30 @@ final class CutOver {
     private void copyConsumerOffsets(String group, List<QueueCopy> queuesOfPart, SourceOffsets offsets) {
         Map<Integer, Long> wanted = new TreeMap<>();
         queuesOfPart.forEach(
-                queue -> wanted.put(queue.queueId(), Math.min(offsets.offsetIn(queue, group), queue.endOffset())));
+                queue -> wanted.put(queue.queueId(), firstMessageFrom(queue, offsets.offsetIn(queue, group))));
         TargetTopic part = queuesOfPart.get(0).part();
         Map<Integer, Long> stored = target.setConsumerOffsets(part, group, wanted);
         if (!stored.equals(wanted)) {
             throw CommandFailure.failed("consumer group " + group + " has the offsets " + new TreeMap<>(stored) + " in "
                     + part + " instead of " + wanted);
         }
+    }
+
+    /** Returns the offset of the next message that was not skipped, or else the queue's end. Skipped ones would count as lag. */
+    private long firstMessageFrom(QueueCopy queue, long offset) {
+        long next = offset;
+        while (next < queue.endOffset() && queue.progress().skipped() > 0) {
+            ReadImportedResponse copies =
+                    target.read(queue.part(), queue.queueId(), next, SourceMessage.BATCH_COUNT_MAX);
+            long skipped = copies.getRecordsList().stream()
+                    .takeWhile(ByteString::isEmpty)
+                    .count();
+            if (skipped == 0 || copies.getFirstOffset() != next) {
+                break;
+            }
+            next += skipped;
+        }
+        return Math.min(next, queue.endOffset());
     }
 
     /** Returns the state in which it leaves RocketMQ, as a sentence. */

@@ -369,6 +369,28 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void skippedMessagesAtTheEndOfAQueueAreNoLag() {
+        String slow = topic + "-slow";
+        a().create(topic, 1).send(topic, 0, 2);
+        a().append(topic, 0, ByteString.EMPTY);
+        a().send(topic, 0, message -> message.property("TAGS", "a\u0007b"));
+        a().commit(group, topic, 0, 2);
+        a().commit(slow, topic, 0, 1);
+        skips = skippingTo(directory.resolve(topic + ".jsonl"));
+        follow();
+
+        cutOver();
+
+        site.run("group describe", group).assertOutContains("lag 0,");
+        site.run("consume --count 1 --group", slow, topic).assertOutContains("a-0-1");
+        await().untilAsserted(() -> {
+            assertThat(site.run("consume --until-end --group", slow, topic).out())
+                    .isEmpty();
+            site.run("group describe", slow).assertOutContains("lag 0,");
+        });
+    }
+
+    @Test
     void messageWithAPriorityIsRejectedWithoutTheAdviceToCreateAPriorityTopic() {
         a().create(topic, 1).send(topic, 0, message -> message.property("_SYS_MSG_PRIORITY_", "3"));
 
