@@ -18,6 +18,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
+import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
@@ -53,6 +54,9 @@ final class MessageEventCollector {
 
     private static final Set<EventType> ENQUEUE_EVENTS =
             EnumSet.of(EventType.STORED, EventType.CAME_DUE, EventType.COMMITTED);
+
+    private static final Set<String> IMPORT_REASONS =
+            Set.of(ImportedContent.DEAD_LETTER_REASON, ImportedContent.UNACKNOWLEDGED_REASON);
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
@@ -175,11 +179,7 @@ final class MessageEventCollector {
         if (query.topic().isEmpty()) {
             return true;
         }
-        String topic = messages.sources()
-                .topics()
-                .topicIncludingDeleted(occurrence.topicId())
-                .map(TopicView::name)
-                .orElse("");
+        String topic = topicOf(occurrence);
         if (ResourceNames.isDlqTopic(topic)) {
             return query.topic().equals(property(occurrence.bytes(), DeadLetterProperties.ORIGIN_TOPIC));
         }
@@ -212,10 +212,10 @@ final class MessageEventCollector {
         firstLogIndex = Math.min(firstLogIndex, occurrence.logIndex());
         if (occurrence.condition().isPresent()) {
             pendingOccurrences.put(occurrence.pendingMessageTicket(), occurrence.withoutBytes());
-            if (occurrence.condition().get() instanceof PendingReleaseCondition.Time time) {
-                add(occurrence, EventType.WAITS_FOR_TIME, QueuePosition.NONE, time.millis());
-            } else {
+            if (!(occurrence.condition().get() instanceof PendingReleaseCondition.Time time)) {
                 add(occurrence, EventType.WAITS_FOR_COMMIT, QueuePosition.NONE, 0);
+            } else if (!isImportedDeadLetter(occurrence)) {
+                add(occurrence, EventType.WAITS_FOR_TIME, QueuePosition.NONE, time.millis());
             }
             return events.size() < EVENTS_MAX;
         }
@@ -264,7 +264,9 @@ final class MessageEventCollector {
         if (cause instanceof ConditionalEnqueue.Expired expired) {
             cause = expired.originals().get(occurrence.ordinalInEntry());
         }
-        if (cause instanceof ConditionalEnqueue.PendingDue) {
+        if (cause instanceof ConditionalEnqueue.PendingDue && isImportedDeadLetter(occurrence)) {
+            add(occurrence, EventType.STORED, offset, 0);
+        } else if (cause instanceof ConditionalEnqueue.PendingDue) {
             boolean timed = validator.scan(occurrence.bytes()) && validator.hasDeliveryTimestamp();
             add(occurrence, timed ? EventType.CAME_DUE : EventType.COMMITTED, offset, 0);
         } else if (cause != null && cause.deadLetteredOrRedrivenMessage().isPresent()) {
@@ -291,6 +293,20 @@ final class MessageEventCollector {
             boolean again = offset == QueuePosition.NONE && !events.isEmpty();
             add(occurrence, again ? EventType.SENT_AGAIN : EventType.STORED, offset, 0);
         }
+    }
+
+    /** A migration stores dead letters as pending messages that are due at once, although they have no delay. */
+    private boolean isImportedDeadLetter(MessageLogOccurrence occurrence) {
+        return ResourceNames.isDlqTopic(topicOf(occurrence))
+                && IMPORT_REASONS.contains(property(occurrence.bytes(), DeadLetterProperties.REASON));
+    }
+
+    private String topicOf(MessageLogOccurrence occurrence) {
+        return messages.sources()
+                .topics()
+                .topicIncludingDeleted(occurrence.topicId())
+                .map(TopicView::name)
+                .orElse("");
     }
 
     private void add(MessageLogOccurrence occurrence, EventType type, long offset, long untilMillis) {
