@@ -34,6 +34,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Imports the delayed messages, retries and dead letters of a cut-over, soonest first. Each request also stores the sort key of its last
@@ -255,7 +256,7 @@ final class PendingImport {
             List<PendingItem> missing = new ArrayList<>();
             Set<Destination> deleted = new LinkedHashSet<>();
             for (PendingItem item : scan.items()) {
-                if (isDeleted(item.topic()) && !outlivesItsTopic(item)) {
+                if (isDeleted(originOf(item)) && !outlivesItsTopic(item)) {
                     continue;
                 }
                 Destination destination = destinationOf(item);
@@ -286,6 +287,21 @@ final class PendingImport {
             };
         }
 
+        /**
+         * Returns the topic to which a message was sent, or an empty string if that is none of the cut-over's. RocketMQ takes the origin
+         * of a dead letter from a property that clients set: an orderly consumer omits its namespace, and a forwarded message keeps its
+         * former topic.
+         */
+        private String originOf(PendingItem item) {
+            if (item.kind() != PendingItem.Kind.DEAD_LETTER) {
+                return item.topic();
+            }
+            return Stream.of(Namespaces.join(Namespaces.prefixOf(item.group()), item.topic()), item.topic())
+                    .filter(record.topics()::contains)
+                    .findFirst()
+                    .orElse("");
+        }
+
         private boolean isDeleted(String topic) {
             return !queuesByTopic.containsKey(topic) && record.topics().contains(topic);
         }
@@ -306,7 +322,7 @@ final class PendingImport {
                 case RETRY -> new Destination(brokerGroup, SystemTopics.retryTopic(item.group()), 0);
                 case POP_UNACKNOWLEDGED, POP_RETRY, DEAD_LETTER -> {
                     // A redrive finds only the topics of the dead letter's own broker group.
-                    List<QueueCopy> origins = queuesOf(item.topic());
+                    List<QueueCopy> origins = queuesOf(originOf(item));
                     yield new Destination(
                             origins.isEmpty()
                                     ? brokerGroup
@@ -393,7 +409,7 @@ final class PendingImport {
                 request.addMessagesBuilder()
                         .setRecord(usable.get(i).raw())
                         .setDueMillis(items.get(i).dueMillis())
-                        .setOriginTopic(items.get(i).topic())
+                        .setOriginTopic(originOf(items.get(i)))
                         .setUnacknowledged(items.get(i).isUnacknowledged());
             }
             TargetTopic topic = cursor.topic();

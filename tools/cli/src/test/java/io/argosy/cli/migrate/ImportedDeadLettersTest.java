@@ -140,4 +140,62 @@ final class ImportedDeadLettersTest extends MigrationFixture {
                 .hasSize(2 * keys.size())
                 .allMatch(line -> line.contains("\"messageGroup\""));
     }
+
+    /** An orderly consumer removes its namespace from the topic that it records in a dead letter. */
+    @Test
+    void deadLetterWithoutItsNamespaceReturnsToTheTopicOfThatNamespace() {
+        String unrelated = topic;
+        site.run("topic create --queues 1 --broker-group g1", unrelated).assertSucceeded();
+        topic = "shop%" + topic;
+        group = "shop%" + group;
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        addPending(Kind.DEAD_LETTER, unrelated, "orderly");
+        addPending(Kind.DEAD_LETTER, topic, "concurrent");
+        follow();
+        cutOver();
+        awaitDeadLetters("g1", 2);
+
+        site.run("dlq redrive", group).assertSucceeded();
+
+        assertThat(redriven(topic, "g1", 0)).containsExactly("orderly", "concurrent");
+        assertThat(redriven(unrelated, "g1", 0)).isEmpty();
+    }
+
+    /** A forwarded message keeps the topic in which it has failed before. */
+    @Test
+    void deadLetterThatNamesAnUnrelatedTopicReturnsToTheRetryTopic() {
+        String unrelated = "other-" + topic;
+        site.run("topic create --queues 1 --broker-group g1", unrelated).assertSucceeded();
+        site.run("topic create --queues 1 --broker-group g1", SystemTopics.retryTopic(group))
+                .assertSucceeded();
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        addPending(Kind.DEAD_LETTER, unrelated, "forwarded");
+        follow();
+        cutOver();
+        awaitDeadLetters("g1", 1);
+
+        site.run("dlq redrive", group).assertSucceeded();
+
+        assertThat(redriven(SystemTopics.retryTopic(group), "g1", 0)).containsExactly("forwarded");
+        assertThat(redriven(unrelated, "g1", 0)).isEmpty();
+    }
+
+    @Test
+    void historyOfADeadLetterShowsNeitherADelayNorATransaction() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        List<Kind> kinds = List.of(Kind.POP_UNACKNOWLEDGED, Kind.DEAD_LETTER);
+        kinds.forEach(kind ->
+                a().addPending(kind, site.clock().millis(), topic, -1, group, message -> message.id(topic + kind)));
+        follow();
+        cutOver();
+        awaitDeadLetters("g1", 2);
+
+        for (Kind kind : kinds) {
+            assertThat(site.run("message explain", topic + kind)
+                            .assertSucceeded()
+                            .out())
+                    .contains("stored in " + SystemTopics.deadLetterTopic(group))
+                    .doesNotContain("transaction", "scheduled");
+        }
+    }
 }
