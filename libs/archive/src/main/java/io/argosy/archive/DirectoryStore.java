@@ -60,6 +60,15 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public boolean create(String key, ObjectContent content) throws IOException {
+        return create(key, content, true);
+    }
+
+    @Override
+    public boolean createInExistingDirectory(String key, ObjectContent content) throws IOException {
+        return create(key, content, false);
+    }
+
+    private boolean create(String key, ObjectContent content, boolean createsDirectory) throws IOException {
         Path file = pathOf(key);
         Path directory = pathOf(key.substring(0, key.lastIndexOf('/') + 1));
         Path incoming = root.resolve(TEMP_DIRECTORY);
@@ -67,7 +76,9 @@ public final class DirectoryStore implements ObjectStore {
         Path temporary = incoming.resolve(UUID.randomUUID().toString());
         try {
             createDirectory(incoming);
-            createDirectory(directory);
+            if (createsDirectory) {
+                createDirectory(directory);
+            }
             try {
                 writer.create(temporary, content);
                 if (!tempFilesCleaned.getAndSet(true)) {
@@ -208,6 +219,8 @@ public final class DirectoryStore implements ObjectStore {
             return true;
         } catch (FileAlreadyExistsException e) {
             return false;
+        } catch (NoSuchFileException e) {
+            throw e;
         } catch (FileSystemException e) {
             throw new IOException(
                     "cannot create a hard link, which a backup directory must support: " + e.getMessage(), e);

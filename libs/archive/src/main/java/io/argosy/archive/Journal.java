@@ -2,6 +2,7 @@ package io.argosy.archive;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,6 +50,20 @@ final class Journal {
     /** Creates a record, or returns false if its number is taken. */
     boolean tryCreateRecord(JournalRecord record) throws IOException {
         return store.create(layout.journalRecordKey(record.number()), record.encode());
+    }
+
+    /**
+     * Like {@link #tryCreateRecord}, for any record but the first. A journal that continued in an empty mount point would pass all
+     * later checks.
+     */
+    boolean tryAppendRecord(JournalRecord record) throws IOException {
+        try {
+            return store.createInExistingDirectory(layout.journalRecordKey(record.number()), record.encode());
+        } catch (NoSuchFileException e) {
+            var lost = new LostJournalException(layout.journalRecordKey(record.number() - 1));
+            lost.addSuppressed(e);
+            throw lost;
+        }
     }
 
     /**

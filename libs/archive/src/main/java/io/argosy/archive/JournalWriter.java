@@ -288,7 +288,7 @@ public final class JournalWriter {
             }
             return conflictOrSealedResult();
         }
-        boolean created = journal.tryCreateRecord(record);
+        boolean created = journal.tryAppendRecord(record);
         if (created) {
             if (headMarkerNumber == head.recordNumber()) {
                 journal.writeHeadMarker(record.number());

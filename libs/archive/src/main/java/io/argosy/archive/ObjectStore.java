@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,6 +28,16 @@ public interface ObjectStore extends Closeable {
     /** Like {@link #create(String, ObjectContent)}, for content that is already in an array. */
     default boolean create(String key, byte[] content) throws IOException {
         return create(key, ObjectContent.of(content));
+    }
+
+    /**
+     * Like {@link #create(String, ObjectContent)}, for a key whose directory has other objects already. A store whose directories can
+     * vanish, as in an unmount, must not create the directory again.
+     *
+     * @throws NoSuchFileException if the directory is gone
+     */
+    default boolean createInExistingDirectory(String key, ObjectContent content) throws IOException {
+        return create(key, content);
     }
 
     /**

@@ -31,6 +31,12 @@ final class VerifiedStore {
         return store.create(key, Envelope.wrap(key, parts, Sha256.of(parts), keys.newestKey()));
     }
 
+    /** See {@link ObjectStore#createInExistingDirectory}. */
+    boolean createInExistingDirectory(String key, ByteBuffer content) throws IOException {
+        List<ByteBuffer> parts = List.of(content);
+        return store.createInExistingDirectory(key, Envelope.wrap(key, parts, Sha256.of(parts), keys.newestKey()));
+    }
+
     /** Creates an object, or returns false if its key exists. */
     boolean create(ObjectRef ref, List<ByteBuffer> content) throws IOException {
         return store.create(

@@ -12,6 +12,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,26 @@ class DirectoryStoreTest extends ObjectStoreContract {
         writer.append(5);
 
         assertThat(timeline.refresh().lastPosition().index()).isEqualTo(5);
+    }
+
+    @Test
+    void journalDoesNotContinueInAMountPointThatAppearsAfterItsCheck() throws IOException {
+        Path root = directory.resolve("store");
+        var unmounts = new AtomicBoolean();
+        DirectoryStore store = new DirectoryStore(root, path -> {
+            FileChannel channel = FileChannel.open(path);
+            if (path.toString().contains(TimelineLayout.JOURNAL_DIRECTORY) && unmounts.getAndSet(false)) {
+                Files.move(root, directory.resolve("unmounted"));
+                Files.createDirectory(root);
+            }
+            return channel;
+        });
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", directory).append(5);
+
+        unmounts.set(true);
+
+        assertThatThrownBy(() -> sample.append(10)).isInstanceOf(LostJournalException.class);
+        assertThat(sample.archive.history().hasTimelines()).isFalse();
     }
 
     @ParameterizedTest
