@@ -348,15 +348,19 @@ public final class Archive {
      * @return the number of deleted objects
      */
     public int deleteExpiredHistory() throws IOException {
-        return deleteExpiredHistory(name -> false, () -> true);
+        return deleteExpiredHistory(name -> false, () -> true, true);
     }
 
     /**
      * Like {@link #deleteExpiredHistory()}, but also keeps the files that the caller's state lists, and stops when the caller
      * is no longer the writer.
+     *
+     * @param deletesSuperseded whether to delete the copies under other keys of the files that stay
      */
-    public int deleteExpiredHistory(Predicate<String> isInUse, BooleanSupplier isWriter) throws IOException {
-        return history().deleteGarbage(timelines().stream().map(Timeline::head).toList(), isInUse, isWriter);
+    public int deleteExpiredHistory(Predicate<String> isInUse, BooleanSupplier isWriter, boolean deletesSuperseded)
+            throws IOException {
+        return history()
+                .deleteGarbage(timelines().stream().map(Timeline::head).toList(), isInUse, isWriter, deletesSuperseded);
     }
 
     /**

@@ -213,8 +213,11 @@ public final class HistoryObjects {
      * @param heads all timelines that have not expired
      * @param isInUse tests whether the writer's own state lists a file, which then stays even if no checkpoint lists it
      * @param isWriter tests whether the caller may still delete. Its successor may regard another key as the newest
+     * @param deletesSuperseded false while a deletion by a predecessor can still be in flight
      */
-    int deleteGarbage(List<JournalHead> heads, Predicate<String> isInUse, BooleanSupplier isWriter) throws IOException {
+    int deleteGarbage(
+            List<JournalHead> heads, Predicate<String> isInUse, BooleanSupplier isWriter, boolean deletesSuperseded)
+            throws IOException {
         List<JournalHead> open =
                 heads.stream().filter(head -> head.seal().isEmpty()).toList();
         if (open.isEmpty() || open.stream().anyMatch(head -> head.checkpoints().isEmpty())) {
@@ -243,7 +246,7 @@ public final class HistoryObjects {
         for (Map.Entry<String, List<ObjectStore.ListedObject>> file : stored.entrySet()) {
             String name = file.getKey();
             boolean needed = idOf(name) >= firstRequiredId || listed.contains(name) || isInUse.test(name);
-            if (!needed || (file.getValue().size() > 1 && isIntactUnderNewestKey(name))) {
+            if (!needed || (deletesSuperseded && file.getValue().size() > 1 && isIntactUnderNewestKey(name))) {
                 for (ObjectStore.ListedObject copy : file.getValue()) {
                     if (!isWriter.getAsBoolean()) {
                         return deleted;

@@ -38,6 +38,13 @@ final class BackupMaintenance {
 
     private static final Duration VERIFY_RETRY_DELAY = Duration.ofMinutes(1);
     private static final Duration JOURNAL_START_CHECK_INTERVAL = Duration.ofMinutes(1);
+
+    /**
+     * During a key rotation, the previous leader may regard another key as the newest, and its last deletion may still be in flight. A
+     * new leader therefore keeps all copies of a file for this long.
+     */
+    private static final Duration SUPERSEDED_COPY_DELAY = Duration.ofMinutes(50);
+
     private static final int DELETIONS_PER_TASK = 1_000;
     private static final int CORRUPTION_TEXT_CHARS_MAX = 1_000;
 
@@ -48,6 +55,7 @@ final class BackupMaintenance {
     private final TaskSlot verification;
     private final TaskSlot oldestJournalRecordCheck;
     private final BackupScrubber scrubber;
+    private final long startNanos;
 
     private long journalStartCheckedNanos;
     private boolean expiryRequested;
@@ -65,7 +73,8 @@ final class BackupMaintenance {
         this.verification = new TaskSlot(context);
         this.oldestJournalRecordCheck = new TaskSlot(context);
         this.scrubber = new BackupScrubber(context, writer);
-        this.journalStartCheckedNanos = context.nowNanos();
+        this.startNanos = context.nowNanos();
+        this.journalStartCheckedNanos = startNanos;
     }
 
     void requestExpiry() {
@@ -201,10 +210,12 @@ final class BackupMaintenance {
             if (deleted >= DELETIONS_PER_TASK) {
                 onExpiryCommitted(committedCutoffMillis);
             } else {
+                boolean deletesSuperseded = context.hasElapsed(startNanos, SUPERSEDED_COPY_DELAY);
                 expiryTask.run(
                         "delete expired timelines",
                         () -> archive.deleteExpiredTimelines(committedCutoffMillis)
-                                + archive.deleteExpiredHistory(this::isInManifest, () -> !context.isClosed()),
+                                + archive.deleteExpiredHistory(
+                                        this::isInManifest, () -> !context.isClosed(), deletesSuperseded),
                         objects -> {});
             }
         });

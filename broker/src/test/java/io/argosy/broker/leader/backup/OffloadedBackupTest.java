@@ -364,7 +364,7 @@ final class OffloadedBackupTest {
         assertThat(download(file)).isEqualTo("rotated");
 
         store.setFaults(FaultPolicy.NONE);
-        replica.runFor(SETTLE_TIME);
+        replica.runFor(ofHours(1));
 
         assertThat(keysOf(store, file)).hasSize(1).doesNotContainAnyElementsOf(oldKeys);
         replica.keys = SampleArchive.keys();
@@ -378,6 +378,7 @@ final class OffloadedBackupTest {
         HistoryFileName file = offload("rotated");
         replica.keys = ArchiveKeys.parse(SampleArchive.KEY + "\nunencrypted", "test");
         replica.term++;
+        replica.runFor(ofMinutes(45));
         long checkpointIndex = newestCheckpointIndex();
         store.setFaults((operation, key) -> {
             boolean checksNewObject = operation == Operation.GET
@@ -393,10 +394,29 @@ final class OffloadedBackupTest {
             return Fault.NONE;
         });
 
-        replica.runFor(CHECKPOINT_INTERVAL.multipliedBy(2));
+        replica.runFor(CHECKPOINT_INTERVAL.multipliedBy(3));
 
         assertThat(replica.ioStalled).isTrue();
         assertThat(keysOf(store, file)).hasSize(2);
+    }
+
+    @Test
+    void lateDeletionByALeaderWithAnotherOrderOfKeysLeavesACopy() throws IOException {
+        enableBackup();
+        HistoryFileName file = offload("rotated");
+        replica.keys = ArchiveKeys.parse(SampleArchive.KEY + "\nunencrypted", "test");
+        replica.term++;
+        store.setFaults(inHistory(Operation.DELETE, Fault.DELAY));
+        replica.runFor(ofHours(1).plus(CHECKPOINT_INTERVAL.multipliedBy(2)));
+
+        store.setFaults(FaultPolicy.NONE);
+        replica.keys = ArchiveKeys.parse("unencrypted\n" + SampleArchive.KEY, "test");
+        replica.term++;
+        replica.runFor(CHECKPOINT_INTERVAL.multipliedBy(2));
+        store.runDelayedRequests();
+
+        assertThat(keysOf(store, file)).hasSize(1);
+        assertThat(download(file)).isEqualTo("rotated");
     }
 
     private long newestCheckpointIndex() {
