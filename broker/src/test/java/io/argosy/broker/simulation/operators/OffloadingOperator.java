@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -239,7 +240,7 @@ final class OffloadingOperator {
                         name, file -> store.readHistoryFile(file).isPresent())) {
                     simulation.recordOutcome(Outcome.OFFLOADED_FILE_EXPIRED);
                     Rule.NO_LOST_OBJECT.require(
-                            head == null || !mustBeRestorable(need, head),
+                            head == null || !mustBeRestorable(need, head, heads.keySet()),
                             () -> "the store lacks " + name + ", which entry " + need.index + " of timeline "
                                     + need.timeline + " needs");
                 }
@@ -247,9 +248,16 @@ final class OffloadingOperator {
         }
     }
 
-    /** A sealed timeline is never updated, so beyond the window it can list a checkpoint of an ancestor that has expired. */
-    private boolean mustBeRestorable(Need need, JournalHead head) {
+    /**
+     * A sealed timeline is never updated, so beyond the window it can list checkpoints of an ancestor that has expired. No restore can
+     * begin with one of these, so their files may expire too.
+     */
+    private boolean mustBeRestorable(Need need, JournalHead head, Set<UUID> timelines) {
         boolean isInWindow = need.millis >= simulation.millis() - RESTORE_WINDOW.toMillis();
-        return head.isRestorable(need.index) && (isInWindow || head.seal().isEmpty());
+        boolean hasStoredCheckpoint = head.checkpoints().stream()
+                .filter(checkpoint -> checkpoint.index() <= need.index)
+                .map(checkpoint -> checkpoint.manifest().key())
+                .anyMatch(key -> timelines.stream().map(UUID::toString).anyMatch(key::contains));
+        return head.isRestorable(need.index) && (isInWindow || head.seal().isEmpty() || hasStoredCheckpoint);
     }
 }

@@ -122,6 +122,11 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void sealedTimelineLosesOnlyTheFilesOfItsExpiredAncestor() {
+        assertThat(runWithoutViolation(369).outcomes()).contains(Outcome.OFFLOADED_FILE_EXPIRED);
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
