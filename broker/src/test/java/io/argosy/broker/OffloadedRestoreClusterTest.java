@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.ClientFamilies.Seen;
 import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.leader.retention.LogSpaceGate;
 import io.argosy.broker.machine.ReplicaResources;
 import io.argosy.broker.restore.PromotionLoss;
 import io.argosy.broker.restore.PromotionReports;
@@ -17,6 +18,9 @@ import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Compression;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.proto.v1.ChangeBackupRequest;
 import io.argosy.proto.v1.ChangeBackupRequest.Action;
@@ -216,6 +220,33 @@ final class OffloadedRestoreClusterTest {
         Files.move(primary.store, directory.resolve("gone"));
         try (Restored copy = new Restored(config)) {
             copy.assertServesAllMessages();
+        }
+    }
+
+    @Test
+    void fullCopyWithoutABackupNamesTheCommandThatFreesItsDisk() throws Exception {
+        offload(DISK_BYTES / 2);
+        primary.cluster.stopBroker(1);
+        BrokerConfig config = configWith(Optional.of(directory.resolve("own-store")));
+        promote(config, false, COPY);
+
+        try (Restored copy = new Restored(config);
+                ArgosyClient client = LocalCluster.clientBuilder(
+                                addresses.client().toString())
+                        .build();
+                Producer producer =
+                        client.producer().compression(Compression.NONE).build()) {
+            LogSpaceGate gate = copy.broker.leader().retention().gate();
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(() -> {
+                var _ = producer.sendAsync(Message.of(TOPIC, new byte[(int) DISK_BYTES / 128]));
+                return gate.rejectionReason().isPresent();
+            });
+            await().atMost(TIMEOUT)
+                    .untilAsserted(
+                            () -> assertThat(gate.rejectionReason().orElse("")).contains("argosy backup enable"));
+
+            copy.change(Action.ENABLE);
+            await().atMost(TIMEOUT).until(() -> gate.rejectionReason().isEmpty());
         }
     }
 

@@ -9,6 +9,7 @@ public enum RetentionObstacle {
     JOB_FAILED("old entries cannot be moved or copied, and the leader's log has the cause"),
     BACKUP("the trim waits for the backup for a few seconds"),
     STORE("old messages cannot be offloaded, and 'argosy backup status' shows an operator why"),
+    NO_BACKUP("old messages can be neither deleted nor offloaded until an operator runs 'argosy backup enable'"),
     COMPACTION_FAILED("a topic cannot be compacted, and the leader's log has the cause"),
     DISK_SPACE("no message is deleted until the disks of most replicas have been short of space for an hour"),
     UNDELETABLE_MESSAGES("the remaining messages must not be deleted"),

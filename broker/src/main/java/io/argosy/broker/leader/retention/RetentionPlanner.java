@@ -207,12 +207,16 @@ final class RetentionPlanner {
 
     private RetentionObstacle obstacle() {
         RetentionCheck check = storage.check();
-        long retainedBytes = storage.topics().policy().retainedBytes();
+        long retainedBytes = storage.topics().policy().retainedBytes()
+                - storage.manifest().fileSet().offloadedBytes();
         if (!check.isNearlyFull()) {
             return RetentionObstacle.NONE;
         } else if (storage.store() == StorageSnapshot.Store.UNAVAILABLE
                 || (storage.store() == StorageSnapshot.Store.AVAILABLE && waitsForBackup())) {
             return RetentionObstacle.STORE;
+        } else if (storage.store() == StorageSnapshot.Store.UNUSED
+                && storage.manifest().offloading().enabled()) {
+            return RetentionObstacle.NO_BACKUP;
         } else if (waitsForBackup()) {
             return RetentionObstacle.BACKUP;
         } else if (retainedBytes <= THRESHOLDS.undeletable() * check.usableBytes()) {
