@@ -23,6 +23,7 @@ import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.history.MissingObjectException;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.RangeDelivery;
@@ -76,6 +77,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private Optional<ActiveSubscription> activeSubscription = Optional.empty();
     private Optional<EventLoop.Timer> timeout = Optional.empty();
+    private Optional<MissingObjectException> missingObject = Optional.empty();
     private long pollUntilNanos;
     private boolean parked;
     private boolean finished;
@@ -382,7 +384,17 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
     }
 
+    /** Ends the long poll, so that the next attempt to lease messages is the last. */
+    void failUnlessOtherQueuesHaveMessages(MissingObjectException cause) {
+        missingObject = Optional.of(cause);
+        pollUntilNanos = shared.loop().nanoTime();
+    }
+
     private void respondWithoutMessages() {
+        if (missingObject.isPresent()) {
+            reject(ErrorCode.INTERNAL_ERROR, ReadFailures.textOf(missingObject.get()));
+            return;
+        }
         reject(
                 ErrorCode.MESSAGE_NOT_FOUND,
                 EmptyReceiveExplainer.explain(shared, activeSubscription.orElseThrow(), verdict()));

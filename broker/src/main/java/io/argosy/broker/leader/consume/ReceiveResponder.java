@@ -9,6 +9,7 @@ import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
 import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.state.history.FileNotCachedException;
+import io.argosy.broker.state.history.MissingObjectException;
 import io.argosy.broker.state.queue.StoredMessages;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
@@ -45,7 +46,7 @@ final class ReceiveResponder {
         ALL_SKIPPED,
         /** Some of the messages were deleted or compacted, or are for another consumer group. */
         SOME_MISSING,
-        /** The file of some messages is being downloaded. */
+        /** The file of some messages is being downloaded, or the store lacks it. Their queue is paused. */
         DOWNLOAD,
         UNREADABLE
     }
@@ -317,6 +318,15 @@ final class ReceiveResponder {
                 loadObstacle = Obstacle.DOWNLOAD;
                 if (!active.closed()) {
                     active.awaitDownload(queueId, miss);
+                }
+                revokeLeases(delivery, Optional.empty(), false);
+            });
+        } else if (cause instanceof MissingObjectException missing) {
+            shared.loop().execute(() -> {
+                loadObstacle = Obstacle.DOWNLOAD;
+                operation.failUnlessOtherQueuesHaveMessages(missing);
+                if (!active.closed()) {
+                    active.pauseAtMissingObject(queueId);
                 }
                 revokeLeases(delivery, Optional.empty(), false);
             });

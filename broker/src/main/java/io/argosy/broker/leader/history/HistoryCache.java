@@ -8,6 +8,7 @@ import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
+import io.argosy.broker.state.history.MissingObjectException;
 import io.argosy.broker.state.history.MissingObjects;
 import io.argosy.broker.state.history.OffloadedFileCache;
 import io.argosy.broker.state.topic.TopicView;
@@ -148,7 +149,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
                             .topicIncludingDeleted(id)
                             .filter(topic -> id == topicId)
                             .map(TopicView::name));
-            return new CorruptEntryException("the backup's store has no intact copy of history file " + name + " with "
+            return new MissingObjectException("the backup's store has no intact copy of history file " + name + " with "
                     + offsets + "; restore that object, or delete these messages with 'argosy topic truncate'");
         }
         String progress = failures.containsKey(name)

@@ -49,6 +49,7 @@ public final class LeaderSubscriptions {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderSubscriptions.class);
     private static final long READ_BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long MISSING_OBJECT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** How often blocked receive requests are retried when no event will wake them. */
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -181,15 +182,23 @@ public final class LeaderSubscriptions {
                 return;
             }
             subscription.setAwaitsDownload(queueId, true);
-            var _ = miss.download()
-                    .thenRunAsync(
-                            () -> {
-                                if (!closed) {
-                                    subscription.setAwaitsDownload(queueId, false);
-                                    wake();
-                                }
-                            },
-                            loop::execute);
+            var _ = miss.download().thenRunAsync(() -> resume(queueId), loop::execute);
+        }
+
+        /** Leases nothing from a queue for a while, so that the failure of its next messages does not hold back the other queues. */
+        public void pauseAtMissingObject(int queueId) {
+            if (subscription.awaitsDownload(queueId)) {
+                return;
+            }
+            subscription.setAwaitsDownload(queueId, true);
+            loop.scheduleAt(loop.nanoTime() + MISSING_OBJECT_PAUSE_NANOS, () -> resume(queueId));
+        }
+
+        private void resume(int queueId) {
+            if (!closed) {
+                subscription.setAwaitsDownload(queueId, false);
+                wake();
+            }
         }
 
         /** Expires leases after a test has advanced the clock, and replaces the timer, which would fire too late. */

@@ -10,6 +10,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.FileNotCachedException;
+import io.argosy.broker.state.history.MissingObjectException;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftStatus;
@@ -96,11 +97,20 @@ final class AdminCall<A> {
                 }
             };
             var _ = DownloadRetry.run(whileWanted, executor).exceptionally(failure -> {
-                end(AdminResponses.temporaryFailure("cannot read old messages: "
-                        + AdminResponses.cause(failure).getMessage()));
+                endWithReadFailure(AdminResponses.cause(failure));
                 return null;
             });
+        } catch (MissingObjectException missing) {
+            endWithReadFailure(missing);
         }
+    }
+
+    private void endWithReadFailure(Throwable failure) {
+        String text = "cannot read old messages: " + failure.getMessage();
+        end(
+                failure instanceof MissingObjectException
+                        ? AdminResponses.failedPrecondition(text)
+                        : AdminResponses.temporaryFailure(text));
     }
 
     /** Continues on an admin thread. Ends the call if the step or the continuation fails. */

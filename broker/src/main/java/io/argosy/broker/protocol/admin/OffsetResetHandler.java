@@ -31,7 +31,10 @@ record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
-        dependencies.consumeService().admin().runAfterProgressApplied(() -> seekAfterProgressApplied(request, call));
+        dependencies
+                .consumeService()
+                .admin()
+                .runAfterProgressApplied(() -> call.runWithDownloads(() -> seekAfterProgressApplied(request, call)));
     }
 
     private void seekAfterProgressApplied(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {

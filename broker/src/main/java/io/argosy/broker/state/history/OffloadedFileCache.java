@@ -22,7 +22,7 @@ public interface OffloadedFileCache {
      *
      * @param topicId the topic that is read. Topics take turns in downloading
      * @throws FileNotCachedException if the file must be downloaded first
-     * @throws CorruptEntryException if the store has no intact copy either
+     * @throws MissingObjectException if the store has no intact copy either
      */
     <T> T read(HistoryFile file, int topicId, Function<HistoryDirectory, T> read);
 

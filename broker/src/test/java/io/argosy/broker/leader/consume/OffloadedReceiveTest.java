@@ -15,6 +15,7 @@ import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.ReceiveMessageRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,14 +73,7 @@ class OffloadedReceiveTest extends ConsumerGroupFixture {
                         reader == Reader.SQL_FILTER ? "color = 'red'" : reader == Reader.TAG_FILTER ? "paid" : "*");
         long endMillis = loop.millis() + duration.toMillis();
         while (loop.millis() < endMillis) {
-            Sink sink = receiveFrom(
-                    "orders",
-                    client("grpc-java"),
-                    ConsumingFixture.receiveRequest("g").setFilterExpression(filter));
-            for (int i = 0; i < 100 && !sink.hasResponse(); i++) {
-                offload.advance(STEP);
-                loop.advance(STEP);
-            }
+            Sink sink = awaitResponseTo(ConsumingFixture.receiveRequest("g").setFilterExpression(filter));
             assertThat(sink.receiveStatusCode()).isIn(Code.OK, Code.MESSAGE_NOT_FOUND);
             for (Message message : sink.receiveStatusCode() == Code.OK ? sink.messages() : List.<Message>of()) {
                 received.add(message);
@@ -144,5 +138,47 @@ class OffloadedReceiveTest extends ConsumerGroupFixture {
 
         assertThat(received).isEmpty();
         assertThat(deadLetters()).hasSize(6);
+    }
+
+    @Test
+    void missingObjectStopsOnlyItsQueueAndIsNamed() throws IOException {
+        leader.nowMillis.set(loop.millis());
+        leader.commit(
+                new CreateTopic(1, "orders", 2, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.NORMAL));
+        sendToQueue(0, "lost");
+        offload.deleteObjectOf(offload.offloadLog());
+        offload.limitToFiles(1);
+        assertThat(receiveOnce().receiveStatusMessage()).contains("topic orders, queue 0, offsets 0 to 0");
+
+        for (int i = 0; i < 3; i++) {
+            sendToQueue(1, "M" + i);
+            loop.advance(Duration.ofSeconds(i));
+            Sink sink = receiveOnce();
+            assertThat(sink.receiveStatusCode()).isEqualTo(Code.OK);
+            assertThat(sink.messages())
+                    .map(message -> message.getSystemProperties().getMessageId())
+                    .containsExactly("M" + i);
+            assertThat(acknowledge(sink.messages().get(0))).isEqualTo(Code.OK);
+        }
+        assertThat(receiveOnce().receiveStatusCode()).isEqualTo(Code.INTERNAL_ERROR);
+        assertThat(lag()).isOne();
+    }
+
+    private void sendToQueue(int queueId, String id) {
+        var message = textMessage("orders", propertiesWithId(id).setQueueId(queueId), "body");
+        assertThat(leader.send(sendRequest(message)).getStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    private Sink receiveOnce() {
+        return awaitResponseTo(ConsumingFixture.receiveRequest("g"));
+    }
+
+    private Sink awaitResponseTo(ReceiveMessageRequest.Builder request) {
+        Sink sink = receiveFrom("orders", client("grpc-java"), request);
+        for (int i = 0; i < 100 && !sink.hasResponse(); i++) {
+            offload.advance(STEP);
+            loop.advance(STEP);
+        }
+        return sink;
     }
 }

@@ -16,9 +16,9 @@ import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.MissingObjectException;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
@@ -386,7 +386,7 @@ class HistoryCacheTest {
         assertThat(cache.problem()).as("the store works").isEmpty();
 
         offload.store.create(key, object);
-        assertThatThrownBy(() -> read(0, TOPIC)).isExactlyInstanceOf(CorruptEntryException.class);
+        assertThatThrownBy(() -> read(0, TOPIC)).isInstanceOf(MissingObjectException.class);
         offload.advance(Duration.ofSeconds(6));
 
         assertThat(readWhenCached(0, TOPIC)).isCompleted();

@@ -113,6 +113,14 @@ public final class OffloadFixture implements ScheduledTaskThread {
         return leader.state.history().manifest().files().lastEntry().getValue();
     }
 
+    public void deleteObjectOf(HistoryFile file) throws IOException {
+        for (String key : store.objects.keys()) {
+            if (key.contains(file.name().toString())) {
+                store.delete(key);
+            }
+        }
+    }
+
     /** Makes the cache hold so many of the largest files, and returns its size. */
     public long limitToFiles(int count) {
         int fileBytes = leader.state.history().manifest().files().values().stream()
