@@ -91,6 +91,7 @@ final class ArchiveSession {
     private volatile BackupStatus status;
     private volatile boolean isArchiving;
     private volatile boolean hasRival;
+    private volatile Optional<String> uploadObstacle = Optional.empty();
 
     ArchiveSession(SessionContext context, BackupState initialState) {
         this.context = context;
@@ -132,7 +133,13 @@ final class ArchiveSession {
         if (!isArchiving) {
             offloads.cancelWaiting();
         }
+        uploadObstacle = currentUploadObstacle();
         status = currentStatus();
+    }
+
+    /** Returns why no log entries reach the store. Callable from any thread. */
+    Optional<String> uploadObstacle() {
+        return uploadObstacle;
     }
 
     /** Returns whether the session owns an open timeline. Callable from any thread. */
@@ -531,12 +538,15 @@ final class ArchiveSession {
                         head.handOverIndex().getAsLong()));
     }
 
-    private BackupStatus currentStatus() {
-        Optional<String> stall = divergenceReason
+    private Optional<String> currentUploadObstacle() {
+        return divergenceReason
                 .or(starter::problem)
                 .or(journalTask::problem)
-                .or(() -> chunkPipeline.flatMap(ChunkPipeline::problem))
-                .or(overwrites::problem);
+                .or(() -> chunkPipeline.flatMap(ChunkPipeline::problem));
+    }
+
+    private BackupStatus currentStatus() {
+        Optional<String> stall = currentUploadObstacle().or(overwrites::problem);
         boolean handedOver = isHandOverUploaded() && !needsHandOverMark();
         Optional<ChunkPipeline> working = chunkPipeline.filter(any -> phase != Phase.DIVERGED);
         long sinceMillis = progress.archivedMillis() == 0 ? initialState.sinceMillis() : progress.archivedMillis();

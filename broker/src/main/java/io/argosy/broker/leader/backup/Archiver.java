@@ -287,6 +287,10 @@ public final class Archiver implements AutoCloseable {
         return runningSession.filter(current -> current.session.isArchiving()).isPresent();
     }
 
+    Optional<String> uploadObstacle() {
+        return runningSession.flatMap(current -> current.session.uploadObstacle());
+    }
+
     /** Uploads an offloaded file. The future is canceled if no session is archiving. */
     CompletableFuture<Void> offload(HistoryFileName name) {
         CompletableFuture<Void> result = new CompletableFuture<>();
