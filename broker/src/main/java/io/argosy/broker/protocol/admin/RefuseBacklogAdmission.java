@@ -71,6 +71,13 @@ record RefuseBacklogAdmission(
     }
 
     Optional<String> checkUndelete(TopicView deleted) {
+        if (deleted.isCompacted()
+                && dependencies.state().history().manifest().offloading().enabled()) {
+            return excessOf(dependencies.leader().backlogs().backlogOf(deleted).withTopic(deleted.asRestored()))
+                    .map(
+                            excess -> excess
+                                    + ". A compacted topic stays on the replicas, so it must fit them. Raise raft.maxBytes, or shrink other compacted topics");
+        }
         return appliesTo(deleted)
                 ? checkBacklogFits(dependencies.leader().backlogs().backlogOf(deleted), "Ask")
                 : Optional.empty();

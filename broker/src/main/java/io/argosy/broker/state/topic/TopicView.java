@@ -352,6 +352,11 @@ public record TopicView(
                 : deleted.withPin(pinned, partitionMap.map(PartitionMap::withoutPending));
     }
 
+    /** Returns this deleted topic as an undelete would restore it. */
+    public TopicView asRestored() {
+        return of(name, topicId, settings().withRestoreDeadline(0));
+    }
+
     TopicView restoredAs(String newName, long newChangedMillis, ByteString otherHosts) {
         return of(newName, topicId, settings().withChangeTime(newChangedMillis).withRestoreDeadline(0))
                 .withQueueList(queueList.withOtherHosts(otherHosts));
