@@ -165,12 +165,13 @@ final class OffloadingCluster implements AutoCloseable {
         });
     }
 
-    /** Deletes the leader's copies of offloaded files. */
+    /** Deletes the leader's copies of offloaded files, and the index pages that it has read from them. */
     void emptyCache() throws IOException {
         HistoryDirectory cache = leader().state().localHistory().directory().cache();
         for (HistoryFileName name : cache.names()) {
             cache.delete(name);
         }
+        leader().state().queues().historyReader().setCache(leader().historyCache());
     }
 
     ClientFamilies clients() {

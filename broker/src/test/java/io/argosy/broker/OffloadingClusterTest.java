@@ -23,11 +23,16 @@ import io.argosy.proto.v1.ChangeBackupRequest;
 import io.argosy.proto.v1.ChangeBackupRequest.Action;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.PlanTruncationRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.TruncateTopicRequest;
 import io.argosy.proto.v1.UndeleteRequest;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -75,6 +80,9 @@ final class OffloadingClusterTest {
             group.emptyCache();
             Path unmounted = Files.move(group.store, directory.resolve("unmounted"));
             Files.createFile(group.store);
+            await().alias("the alert needs no reader")
+                    .atMost(TIMEOUT)
+                    .until(() -> !group.status().getProblem().isEmpty());
 
             try (PullConsumer consumer = group.client.pullConsumer("replay").build()) {
                 consumer.assign(group.client.queues(TOPIC).get(0), 0);
@@ -107,19 +115,7 @@ final class OffloadingClusterTest {
             group.send(DISK_BYTES / 2);
             group.awaitOffloaded();
             group.emptyCache();
-            HistoryFile lost = group.leader()
-                    .state()
-                    .history()
-                    .extentAtOrAfter(group.topicId(), 0, 0)
-                    .orElseThrow()
-                    .file();
-            try (Stream<Path> objects = Files.walk(group.store)) {
-                Files.delete(objects.filter(path -> path.getFileName()
-                                .toString()
-                                .startsWith(lost.name().toString()))
-                        .findFirst()
-                        .orElseThrow());
-            }
+            HistoryFile lost = deleteFirstObject(group);
 
             assertThatThrownBy(() -> group.clients().readWithRemoting())
                     .hasMessageContaining("topic ledger, queue 0, offsets 0 to");
@@ -264,5 +260,136 @@ final class OffloadingClusterTest {
                     state.topics().topic("%DLQ%billing").orElseThrow().topicId();
             assertThat(state.queues().maxOffset(deadLettersId, 0)).isOne();
         }
+    }
+
+    @Test
+    void retentionDeletesAPartOfAnOffloadedExtent() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1);
+                Producer producer =
+                        group.client.producer().compression(Compression.NONE).build()) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            int agedId = group.createTopic(CreateTopicRequest.newBuilder()
+                    .setName("aged")
+                    .setRetentionMillis(Duration.ofHours(12).toMillis()));
+            int sizedId = group.createTopic(
+                    CreateTopicRequest.newBuilder().setName("sized").setRetentionBytes(4500));
+            producer.send(Message.of("aged", new byte[1]));
+            group.cluster.broker(1).advanceTime(Duration.ofHours(10));
+            producer.send(Message.of("aged", new byte[1]));
+            for (int i = 0; i < 4; i++) {
+                producer.send(Message.of("sized", new byte[900]));
+            }
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            group.emptyCache();
+            QueueIndex queues = group.leader().state().queues();
+            long sizedStart = queues.minOffset(sizedId, 0);
+
+            producer.send(Message.of("sized", new byte[1900]));
+            group.cluster.broker(1).advanceTime(Duration.ofHours(3));
+
+            group.awaitRetention(() -> queues.minOffset(agedId, 0) > 0 && queues.minOffset(sizedId, 0) > sizedStart);
+            assertThat(queues.minOffset(agedId, 0)).isOne();
+            assertThat(queues.minOffset(sizedId, 0)).isLessThan(4);
+        }
+    }
+
+    @Test
+    void aSeekByTimeWaitsForItsDownloadAndNamesAMissingObject() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1)) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            group.send(QUEUES * BODY_BYTES);
+            group.cluster.broker(1).advanceTime(Duration.ofMinutes(2));
+            long millis = group.leader().archiver().status().getNowMillis()
+                    - Duration.ofMinutes(1).toMillis();
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            try (PullConsumer consumer = group.client.pullConsumer("replay").build()) {
+                consumer.commit(group.client.queues(TOPIC).get(0), 0);
+            }
+
+            group.emptyCache();
+            SeekGroupResponse found = seek(group, millis);
+            assertOk(found.getStatus());
+            assertThat(found.getQueuesList()).hasSize(QUEUES).allMatch(queue -> queue.getToOffset() == 1);
+
+            deleteFirstObject(group);
+            group.emptyCache();
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                var status = seek(group, millis).getStatus();
+                assertThat(status.getMessage()).contains("has no intact copy", "queue 0, offsets 0 to");
+                assertThat(status.getTemporary()).isFalse();
+            });
+            var truncation = PlanTruncationRequest.newBuilder().setName(TOPIC).setTimeMillis(millis);
+            assertThat(group.admin()
+                            .planTruncation(truncation.build())
+                            .getStatus()
+                            .getMessage())
+                    .contains("has no intact copy");
+        }
+    }
+
+    private static SeekGroupResponse seek(OffloadingCluster group, long millis) throws Exception {
+        var request = SeekGroupRequest.newBuilder()
+                .setGroup("replay")
+                .setTopic(TOPIC)
+                .setTimeMillis(millis)
+                .setDryRun(true);
+        return group.admin()
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .seekGroup(request.build());
+    }
+
+    private static HistoryFile deleteFirstObject(OffloadingCluster group) throws IOException {
+        HistoryFile file = group.leader()
+                .state()
+                .history()
+                .extentAtOrAfter(group.topicId(), 0, 0)
+                .orElseThrow()
+                .file();
+        try (Stream<Path> objects = Files.walk(group.store)) {
+            Files.delete(objects.filter(path ->
+                            path.getFileName().toString().startsWith(file.name().toString()))
+                    .findFirst()
+                    .orElseThrow());
+        }
+        return file;
+    }
+
+    @Test
+    void aDeletedCompactedTopicIsRestoredOnlyIfItFitsTheReplicas() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1);
+                Producer producer =
+                        group.client.producer().compression(Compression.NONE).build()) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            int firstId = createTable(group, producer, "first");
+            assertOk(group.admin()
+                    .deleteTopic(
+                            DeleteTopicRequest.newBuilder().setName("first").build())
+                    .getStatus());
+            createTable(group, producer, "second");
+
+            var restore =
+                    UndeleteRequest.newBuilder().setName("first").setId(firstId).build();
+            assertThat(group.admin().undeleteTopic(restore).getStatus().getMessage())
+                    .contains("stays on the replicas", "raft.maxBytes");
+
+            assertOk(group.admin()
+                    .deleteTopic(
+                            DeleteTopicRequest.newBuilder().setName("second").build())
+                    .getStatus());
+            assertOk(group.admin().undeleteTopic(restore).getStatus());
+        }
+    }
+
+    /** Creates a compacted topic that fills most of its share. */
+    private static int createTable(OffloadingCluster group, Producer producer, String name) throws Exception {
+        int topicId = group.createTopic(BrokerFixtures.compactedTopicRequest(name, 1));
+        for (int i = 0; i < 32; i++) {
+            producer.send(Message.builder(name, new byte[(int) DISK_BYTES / 128])
+                    .keys("key" + i)
+                    .build());
+        }
+        return topicId;
     }
 }

@@ -34,6 +34,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +67,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private final Compactor compactor;
     private final DeletionCommands deletions;
     private final FinishedMessageRemover remover;
+    private final OffloadedExpiry offloadedExpiry = new OffloadedExpiry();
 
     /** The files that a rewrite would not shrink, by ID, with their retained bytes at that time. */
     private final Map<Long, Long> unshrinkableFiles = new HashMap<>();
@@ -229,14 +231,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
             case RetentionAction.SetLimit limit ->
                 steps.propose(new SetStorageLimit(check.nowMillis(), limit.bytes()), Object.class)
                         .thenRun(() -> log.info("set the storage limit bytes={}", limit.bytes()));
-            case RetentionAction.Expire expire ->
-                delete(
-                        topics.policy().backlogs().stream()
-                                .flatMap(backlog -> new StartOffsetPlanner(queues)
-                                        .planExpiry(backlog, expire.byAge(), check.nowMillis()).stream())
-                                .toList(),
-                        DeleteBefore.Cause.RETENTION,
-                        check);
+            case RetentionAction.Expire expire -> expire(expire.byAge(), check);
             case RetentionAction.Cut cut -> cut(cut.keptBytes(), check);
             case RetentionAction.DropFiles drop -> drop(drop.files().iterator());
             case RetentionAction.RemoveFinished remove ->
@@ -316,6 +311,23 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     private CompletableFuture<Void> propose(Command command) {
         return steps.propose(command, Object.class).thenAccept(result -> changed |= !Boolean.FALSE.equals(result));
+    }
+
+    private CompletableFuture<Void> expire(boolean isAgeDue, RetentionCheck check) {
+        long nowMillis = check.nowMillis();
+        boolean refines =
+                state.history().manifest().fileSet().offloadedCount() > 0 && offloadedExpiry.beginPassIfDue(nowMillis);
+        Optional<OffloadedExpiry> offloaded = refines ? Optional.of(offloadedExpiry) : Optional.empty();
+        var planner = new StartOffsetPlanner(queues);
+        List<StartOffset> offsets = new ArrayList<>();
+        for (TopicBacklog backlog : topics.policy().backlogs()) {
+            boolean byAge = isAgeDue
+                    || (refines
+                            && !topics.isExpirySuspended()
+                            && queues.hasOffloaded(backlog.topic().topicId()));
+            offsets.addAll(planner.planExpiry(backlog, byAge, nowMillis, offloaded));
+        }
+        return delete(offsets, DeleteBefore.Cause.RETENTION, check);
     }
 
     private CompletableFuture<Void> cut(Map<Integer, Long> keptBytes, RetentionCheck check) {

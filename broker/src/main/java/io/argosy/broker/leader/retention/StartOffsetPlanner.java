@@ -48,12 +48,19 @@ record StartOffsetPlanner(QueueIndex queues) {
 
     /** Returns the start offsets that must rise for a topic's size limit and, if requested, its retention period. */
     List<StartOffset> planExpiry(TopicBacklog backlog, boolean byAge, long nowMillis) {
+        return planExpiry(backlog, byAge, nowMillis, Optional.empty());
+    }
+
+    /** @param offloaded empty to delete only whole offloaded extents */
+    List<StartOffset> planExpiry(
+            TopicBacklog backlog, boolean byAge, long nowMillis, Optional<OffloadedExpiry> offloaded) {
         TopicView topic = backlog.topic();
         return plan(
                 backlog,
                 byAge ? nowMillis - topic.retentionAt(nowMillis).toMillis() : Long.MIN_VALUE,
                 topic.retentionBytesAt(nowMillis),
-                Cut.NONE);
+                Cut.NONE,
+                offloaded.filter(any -> queues.hasOffloaded(topic.topicId())));
     }
 
     /**
@@ -90,7 +97,8 @@ record StartOffsetPlanner(QueueIndex queues) {
                         (group.size() == 1 ? kept : floor).applyAsLong(backlog),
                         policy.reserveOf(backlog),
                         readUpToIndex);
-                offsets.addAll(plan(backlog, Long.MIN_VALUE, Long.MAX_VALUE, cut.upTo(measuredIndex)));
+                offsets.addAll(
+                        plan(backlog, Long.MIN_VALUE, Long.MAX_VALUE, cut.upTo(measuredIndex), Optional.empty()));
             }
         }
         return offsets;
@@ -108,7 +116,8 @@ record StartOffsetPlanner(QueueIndex queues) {
         return logIndexAt(spans, bytes / totalBytes);
     }
 
-    private List<StartOffset> plan(TopicBacklog backlog, long sinceMillis, long bytesMax, Cut cut) {
+    private List<StartOffset> plan(
+            TopicBacklog backlog, long sinceMillis, long bytesMax, Cut cut, Optional<OffloadedExpiry> offloaded) {
         TopicView topic = backlog.topic();
         int topicId = topic.topicId();
         TopicIndexScanner scanner = queues.scanner(topicId);
@@ -123,6 +132,9 @@ record StartOffsetPlanner(QueueIndex queues) {
                         .isPresent()) {
                     start = scanner.firstOffsetMatching(queueId, rule::retains);
                 }
+                if (offloaded.isPresent()) {
+                    start = startWithinExtent(new StartOffset(topicId, queueId, start), rule, offloaded.get());
+                }
             } catch (CorruptEntryException e) {
                 log.warn(
                         "old messages are deleted later topic={} queueId={} cause={}",
@@ -135,6 +147,19 @@ record StartOffsetPlanner(QueueIndex queues) {
             }
         }
         return offsets;
+    }
+
+    private long startWithinExtent(StartOffset rounded, Rule rule, OffloadedExpiry expiry) {
+        boolean mayHaveExpired = queues.history()
+                .offloadedExtentAt(rounded.topicId(), rounded.queueId(), rounded.offset())
+                .filter(extent -> !rule.retains(
+                        extent.firstMillis(), extent.queueBytesBefore(), extent.firstLogIndex(), extent.firstOffset()))
+                .isPresent();
+        if (!mayHaveExpired) {
+            return rounded.offset();
+        }
+        return expiry.refine(
+                rounded, () -> queues.firstOffsetMatching(rounded.topicId(), rounded.queueId(), rule::retains));
     }
 
     /** Returns the position in a queue up to which its size limit deletes. Messages that compaction has removed do not count. */

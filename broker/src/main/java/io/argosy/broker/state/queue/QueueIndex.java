@@ -442,10 +442,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the offset of the first message stored at or after the time; {@link #maxOffset} if there is none. */
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
-        long low = minOffset(topicId, queueId);
-        long high = maxOffset(topicId, queueId);
+        return firstOffsetMatching(topicId, queueId, range -> range.timestampMillis() >= timestampMillis);
+    }
+
+    /** Returns the first retained offset whose range passes a monotonic test; {@link #maxOffset} if there is none. */
+    public long firstOffsetMatching(int topicId, int queueId, Predicate<ConsecutiveMessageRange> passes) {
         return reader.binarySearchOffset(
-                topicId, queueId, low, high, range -> range.timestampMillis() >= timestampMillis);
+                topicId, queueId, minOffset(topicId, queueId), maxOffset(topicId, queueId), passes);
     }
 
     /**
