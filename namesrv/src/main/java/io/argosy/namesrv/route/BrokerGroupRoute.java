@@ -14,7 +14,7 @@ import java.util.UUID;
  * @param replicas the replicas sorted by ID, so that every name server lists them in the same order
  * @param draining whether the broker group is being drained before its removal
  * @param lacksClusterSettings whether this broker group has not stored the cluster-wide settings yet, according to its leader
- * @param consumerGroupsBeforeOutage the consumer groups that were reading from this broker group when it went down, each with its
+ * @param consumerGroupsBeforeOutage the consumer groups that were reading from this broker group when it lost its leader, each with its
  *     topics. Lists only those that are configured to start at the latest offset. Empty while the broker group is up
  */
 public record BrokerGroupRoute(

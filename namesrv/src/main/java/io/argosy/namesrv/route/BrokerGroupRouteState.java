@@ -300,9 +300,7 @@ final class BrokerGroupRouteState {
             topics.values().removeIf(topic -> !OrderedTopics.isKeptDuringOutage(topic));
             topicsVersion = -1;
             autoCreate = AutoCreate.getDefaultInstance();
-            consumerGroupsBeforeOutage = consumerGroupRetryPolicies.stream()
-                    .filter(group -> group.getBegunTopicsCount() > 0)
-                    .toList();
+            consumerGroupsBeforeOutage = consumerGroupsFromLatest();
             consumerGroupRetryPolicies = List.of();
         }
         if (leader.isPresent() && !replicasById.containsKey(leader.get())) {
@@ -365,7 +363,13 @@ final class BrokerGroupRouteState {
                 leader.map(replicasById::get)
                         .filter(leading -> leading.namespaces.getNone())
                         .isPresent(),
-                consumerGroupsBeforeOutage);
+                leader.isEmpty() && !isExpired() ? consumerGroupsFromLatest() : consumerGroupsBeforeOutage);
+    }
+
+    private List<GroupRetries> consumerGroupsFromLatest() {
+        return consumerGroupRetryPolicies.stream()
+                .filter(group -> group.getBegunTopicsCount() > 0)
+                .toList();
     }
 
     /**

@@ -201,7 +201,7 @@ final class PartReconciler {
         if (topic == null) {
             return completedFuture(null);
         }
-        return survey(topic.name(), topic.clusterWideSettings())
+        return survey(topic.name(), topic.settingsOfNewCopy(broker.clock().millis()))
                 .thenCompose(round ->
                         needsStep(topic, round) ? step(topic, round, known) : completedFuture(Progress.FINISHED))
                 .thenCompose(progress ->

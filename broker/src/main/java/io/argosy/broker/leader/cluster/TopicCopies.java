@@ -3,12 +3,12 @@ package io.argosy.broker.leader.cluster;
 import io.argosy.broker.leader.cluster.TopicSurveyor.TopicReport;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.TopicQueues;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * A topic in the other broker groups, as one survey found it.
@@ -18,6 +18,7 @@ import java.util.function.UnaryOperator;
  * @param routes the topic's queues according to a name server, which also remembers unreachable broker groups
  * @param immovableHost the broker group that last had it as a FIFO, ordered, compacted or pinned topic
  * @param absent those of {@code unreachable} that are {@linkplain Members.Member#isAbsent absent}, and so have no routes
+ * @param downHosts those of {@code unreachable} that host the topic by their routes or last report, or have never reported
  */
 public record TopicCopies(
         String ownGroup,
@@ -25,11 +26,12 @@ public record TopicCopies(
         List<String> unreachable,
         List<TopicQueues> routes,
         Optional<String> immovableHost,
-        List<String> absent) {
+        List<String> absent,
+        List<String> downHosts) {
 
     /** Returns the value for a broker group that knows no other. */
     public static TopicCopies none(String ownGroup) {
-        return new TopicCopies(ownGroup, new TreeMap<>(), List.of(), List.of(), Optional.empty(), List.of());
+        return new TopicCopies(ownGroup, new TreeMap<>(), List.of(), List.of(), Optional.empty(), List.of(), List.of());
     }
 
     public SortedMap<String, TopicCopy> byHost() {
@@ -38,17 +40,9 @@ public record TopicCopies(
         return copies;
     }
 
-    /** Returns the copy with the newest settings; empty if none has a change time. */
-    public Optional<TopicView> newestCopy() {
-        return newestCopyBefore(Long.MAX_VALUE);
-    }
-
-    /** Like {@link #newestCopy}, among the copies that were last changed before that time. */
-    Optional<TopicView> newestCopyBefore(long millis) {
-        return reports.values().stream()
-                .flatMap(report -> report.topic().stream())
-                .filter(topic -> topic.changedMillis() != 0 && topic.changedMillis() < millis)
-                .max(Comparator.comparingLong(TopicView::changedMillis));
+    /** Returns the copies with their settings. */
+    public Stream<TopicView> topics() {
+        return reports.values().stream().flatMap(report -> report.topic().stream());
     }
 
     /** Returns the {@link #immovableHost} if it is absent. */
@@ -63,7 +57,13 @@ public record TopicCopies(
             return this;
         }
         return new TopicCopies(
-                ownGroup, reports, without(host, unreachable), routes, Optional.empty(), without(host, absent));
+                ownGroup,
+                reports,
+                without(host, unreachable),
+                routes,
+                Optional.empty(),
+                without(host, absent),
+                without(host, downHosts));
     }
 
     private static List<String> without(String omitted, List<String> groups) {
@@ -79,7 +79,8 @@ public record TopicCopies(
                 report.reasonNotToSpread(),
                 report.otherHostQueues(),
                 report.isUsed(),
-                report.topic()));
-        return new TopicCopies(ownGroup, changed, unreachable, routes, immovableHost, absent);
+                report.topic(),
+                report.readers()));
+        return new TopicCopies(ownGroup, changed, unreachable, routes, immovableHost, absent, downHosts);
     }
 }

@@ -1,9 +1,13 @@
 package io.argosy.broker.leader.cluster;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.cluster.Members.Member;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +38,7 @@ public final class TopicSurveyor {
      * @param otherHostQueues the queue count of each other broker group in the queue list of an ordered copy
      * @param isUsed whether an ordered copy has ever stored a message, or has a pending one
      * @param topic the copy's settings, and whether it is being imported
+     * @param readers the copy's consumer groups; an older broker reports none
      */
     public record TopicReport(
             Optional<TopicCopy> copy,
@@ -40,11 +46,12 @@ public final class TopicSurveyor {
             Optional<String> reasonNotToSpread,
             Map<String, Integer> otherHostQueues,
             boolean isUsed,
-            Optional<TopicView> topic) {
+            Optional<TopicView> topic,
+            List<Subscriber> readers) {
 
         /** Creates a report without facts about the topic's messages and settings. */
         public TopicReport(Optional<TopicCopy> copy, List<TopicCopy> claims) {
-            this(copy, claims, Optional.empty(), Map.of(), false, Optional.empty());
+            this(copy, claims, Optional.empty(), Map.of(), false, Optional.empty(), List.of());
         }
     }
 
@@ -64,6 +71,9 @@ public final class TopicSurveyor {
     private final Members members;
     private final BrokerGroupCluster.Dependencies broker;
     private final Map<Claim, TopicCopy> claims = new ConcurrentHashMap<>();
+
+    /** By member and topic, the encoded {@link ConfigureTopic} commands of {@link #rememberSettings}. */
+    private final Map<String, Map<String, ByteString>> lastSettings = new ConcurrentHashMap<>();
 
     TopicSurveyor(Members members, BrokerGroupCluster.Dependencies broker) {
         this.members = members;
@@ -86,7 +96,15 @@ public final class TopicSurveyor {
         return members.refresh().thenCompose(others -> survey(topic, others, immovableHost, /* isHurried= */ true));
     }
 
-    /** Returns the {@link TopicCopies#newestCopyBefore} of the other available hosts. It makes no call for a topic with one host. */
+    /** Replaces the member's settings of the topics that this broker group lacks. A copy that is created during its outage needs them. */
+    public void rememberSettings(String member, Map<String, ByteString> commandsByTopic) {
+        lastSettings.put(member, commandsByTopic);
+    }
+
+    /**
+     * Returns the other copy with the newest settings, among those that were last changed before that time. A host that is down
+     * counts with its remembered settings. It makes no call for a topic with one host.
+     */
     public CompletableFuture<Optional<TopicView>> findNewestCopy(String topic, long beforeMillis) {
         List<String> hosts = members.nameServers().placements(topic).stream()
                 .filter(route -> route.group().available())
@@ -96,7 +114,21 @@ public final class TopicSurveyor {
                 .filter(member -> hosts.contains(member.name()))
                 .toList();
         return survey(topic, others, Optional.empty(), /* isHurried= */ true)
-                .thenApply(copies -> copies.newestCopyBefore(beforeMillis));
+                .thenApply(copies -> Stream.concat(copies.topics(), rememberedCopies(topic))
+                        .filter(copy -> copy.changedMillis() < beforeMillis)
+                        .max(Comparator.comparingLong(TopicView::changedMillis)));
+    }
+
+    /** An operator who has replaced an immovable topic has also replaced its settings. */
+    private Stream<TopicView> rememberedCopies(String topic) {
+        return recall(topic, Optional.empty()).downHosts().stream()
+                .filter(host -> !members.view().hostsImmovable(host, topic))
+                .flatMap(host -> Stream.ofNullable(
+                        lastSettings.getOrDefault(host, Map.of()).get(topic)))
+                .map(command -> TopicView.of(
+                        topic,
+                        0,
+                        ConfigureTopic.decode(command.asReadOnlyByteBuffer()).settings()));
     }
 
     /**
@@ -169,13 +201,20 @@ public final class TopicSurveyor {
         }
         unreachable.removeAll(reports.keySet());
         unreachable.addAll(absent);
+        List<TopicQueues> routes = members.nameServers().placements(topic);
+        List<String> routedHosts =
+                routes.stream().map(route -> route.group().name()).toList();
+        List<String> downHosts = unreachable.stream()
+                .filter(host -> routedHosts.contains(host) || members.view().mayHost(host, topic))
+                .toList();
         return new TopicCopies(
                 broker.ownGroup().get().name(),
                 reports,
                 List.copyOf(unreachable),
-                members.nameServers().placements(topic),
+                routes,
                 immovableHost,
-                List.copyOf(absent));
+                List.copyOf(absent),
+                downHosts);
     }
 
     /** Responds to another leader. The future fails unless this replica is the leader. */

@@ -47,7 +47,7 @@ public final class SettingsPoller {
                 members.nameServers()::possibleClusterSettingsSources,
                 this::isStartupWaitOver);
         this.users = new ClusterSettingsSync(broker, startupGate);
-        this.topics = new TopicAndGroupSettingsSync(broker);
+        this.topics = new TopicAndGroupSettingsSync(broker, cluster.topicSurveyor());
     }
 
     public SettingsSyncStartupGate startupGate() {
@@ -77,7 +77,10 @@ public final class SettingsPoller {
             }
         }
         if (takesTurn && (isStarting || topics.mayPropose())) {
-            start("the settings of topics and consumer groups", next, this::copyTopicSettings);
+            start(
+                    "the settings of topics and consumer groups",
+                    next,
+                    address -> copyTopicSettings(next.name(), address));
         }
     }
 
@@ -92,7 +95,7 @@ public final class SettingsPoller {
 
     private CompletableFuture<Boolean> copyFrom(Peer peer) {
         int poll = pollCount.get();
-        return topics.copyFrom(peer.address())
+        return topics.copyFrom(peer.listing().name(), peer.address())
                 .thenCombine(users.copyFrom(peer.address()), Boolean::logicalAnd)
                 .thenApply(copied -> {
                     if (copied) {
@@ -115,8 +118,8 @@ public final class SettingsPoller {
                 .toList();
     }
 
-    private CompletableFuture<Boolean> copyTopicSettings(String address) {
-        return topics.copyFrom(address).whenComplete((copied, failure) -> {
+    private CompletableFuture<Boolean> copyTopicSettings(String member, String address) {
+        return topics.copyFrom(member, address).whenComplete((copied, failure) -> {
             if (failure != null || copied) {
                 hasStartupWaitEnded = true;
             }

@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster.Dependencies;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsPage;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsQuery;
+import io.argosy.broker.leader.cluster.TopicSurveyor;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
 import java.util.ArrayList;
@@ -29,10 +31,12 @@ public final class TopicAndGroupSettingsSync {
     private record Copied(long revision, long topicsVersion) {}
 
     private final Dependencies broker;
+    private final TopicSurveyor surveyor;
     private final SettingsSynchronizer synchronizer;
     private final Map<String, Copied> copiedByAddress = new ConcurrentHashMap<>();
 
-    TopicAndGroupSettingsSync(Dependencies broker) {
+    TopicAndGroupSettingsSync(Dependencies broker, TopicSurveyor surveyor) {
+        this.surveyor = surveyor;
         this.broker = broker;
         this.synchronizer =
                 new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups());
@@ -64,12 +68,23 @@ public final class TopicAndGroupSettingsSync {
     }
 
     /** Returns a future of whether this replica has applied all newer settings. Otherwise, the next copy begins at the first page. */
-    CompletableFuture<Boolean> copyFrom(String address) {
+    CompletableFuture<Boolean> copyFrom(String member, String address) {
         long topicsVersion = synchronizer.topics().version();
         Copied last = copiedByAddress.get(address);
         long knownRevision = last != null && last.topicsVersion == topicsVersion ? last.revision : 0;
-        return request(address, knownRevision, "")
-                .thenCompose(first -> copyPages(address, first, new Copied(first.revision(), topicsVersion)));
+        return request(address, knownRevision, "").thenCompose(first -> {
+            if (first.revision() == knownRevision) {
+                return CompletableFuture.completedFuture(true);
+            }
+            Map<String, ByteString> ofOtherTopics = new ConcurrentHashMap<>();
+            return copyPages(address, first, ofOtherTopics).thenApply(applied -> {
+                if (applied) {
+                    copiedByAddress.put(address, new Copied(first.revision(), topicsVersion));
+                    surveyor.rememberSettings(member, ofOtherTopics);
+                }
+                return applied;
+            });
+        });
     }
 
     private CompletableFuture<SettingsPage> request(String address, long knownRevision, String after) {
@@ -78,13 +93,21 @@ public final class TopicAndGroupSettingsSync {
         return broker.network().listSettings(address, query);
     }
 
-    private CompletableFuture<Boolean> copyPages(String address, SettingsPage page, Copied onSuccess) {
+    /** @param ofOtherTopics receives the commands for the topics that this broker group lacks */
+    private CompletableFuture<Boolean> copyPages(
+            String address, SettingsPage page, Map<String, ByteString> ofOtherTopics) {
+        for (ByteString copy : page.copies()) {
+            if (Command.kindOf(copy.asReadOnlyByteBuffer()) == Command.Kind.CONFIGURE) {
+                String topic =
+                        ConfigureTopic.decode(copy.asReadOnlyByteBuffer()).name();
+                if (synchronizer.topics().topic(topic).isEmpty()) {
+                    ofOtherTopics.put(topic, copy);
+                }
+            }
+        }
         return proposeNewerSettings(address, page).thenCompose(applied -> {
             if (applied && !page.next().isEmpty()) {
-                return request(address, 0, page.next()).thenCompose(next -> copyPages(address, next, onSuccess));
-            }
-            if (applied) {
-                copiedByAddress.put(address, onSuccess);
+                return request(address, 0, page.next()).thenCompose(next -> copyPages(address, next, ofOtherTopics));
             }
             return CompletableFuture.completedFuture(applied);
         });

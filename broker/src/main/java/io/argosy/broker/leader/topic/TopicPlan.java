@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.topic;
 
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.topic.TopicView;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,9 +26,10 @@ public sealed interface TopicPlan {
      * The steps run in order. This broker group then creates, alters, restores or deletes its own copy.
      *
      * @param settings the settings that a creation or an alteration stores
-     * @param newestCopy the other copy with the newest settings, as far as a survey has found one
+     * @param readers present if a creation adds a copy beside others, whose consumer groups must read it from its first message
      */
-    record Accepted(List<Step> steps, TopicSettings settings, Optional<String> warning, Optional<TopicView> newestCopy)
+    record Accepted(
+            List<Step> steps, TopicSettings settings, Optional<String> warning, Optional<List<Subscriber>> readers)
             implements TopicPlan {}
 
     /** A change of the partition map or of other broker groups. */

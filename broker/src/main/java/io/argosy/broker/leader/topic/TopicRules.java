@@ -12,7 +12,9 @@ import io.argosy.broker.leader.topic.TopicChange.Create;
 import io.argosy.broker.leader.topic.TopicChange.Source;
 import io.argosy.broker.leader.topic.TopicPlan.Accepted;
 import io.argosy.broker.leader.topic.TopicPlan.Step;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
@@ -26,6 +28,7 @@ import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import io.argosy.wire.text.SizeLimits;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,6 +106,7 @@ public final class TopicRules {
 
     private Accepted create(Create change) {
         TopicCopy copy = change.copy();
+        TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
         if (change.source() == Source.AUTOMATIC) {
             copyRules().requireUnusedName();
         } else if (change.claim(local).isPresent()) {
@@ -116,7 +120,6 @@ public final class TopicRules {
             if (change.source() == Source.BROADCAST && limits.isDraining()) {
                 copyRules().requireNoObstacleToDrain(copy);
             }
-            TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
             new CopyRules(name, local, rivals).admit(copy);
         }
         throwIfPresent(INVALID, ResourceNames.topicNameError(name));
@@ -141,10 +144,61 @@ public final class TopicRules {
             if (local.isEmpty() && limits.isDraining()) {
                 copyRules().requireNoObstacleToDrain(change.pinned().copy());
             }
+        } else if (local.isEmpty() && isFurtherCopy(change, rivals)) {
+            return addCopy(settings, rivals);
         } else if (local.isEmpty()) {
             requireCapacity(settings, 0, 0);
         }
         return accept(settings, others.absentHost().map(this::replacementWarning));
+    }
+
+    /** A spread brings its own settings and consumer groups, and a first send never adds a copy beside an available one. */
+    private boolean isFurtherCopy(Create change, TopicCopies rivals) {
+        return (change.source() == Source.OPERATOR || change.source() == Source.BROADCAST)
+                && !change.copy().pinned()
+                && limits.features().isOn(Feature.SETTINGS_SYNC)
+                && (newestCopy().isPresent() || !rivals.downHosts().isEmpty());
+    }
+
+    /** The defaults of a retry or dead-letter topic were nobody's choice. */
+    private Optional<TopicView> newestCopy() {
+        return others.topics()
+                .filter(topic -> topic.changedMillis() != 0 || ResourceNames.creatableBySend(name))
+                .max(Comparator.comparingLong(TopicView::changedMillis));
+    }
+
+    /**
+     * Plans a creation like a spread. If the other hosts are down, the copy keeps the requested settings without a change time, so
+     * that they override none.
+     */
+    private Accepted addCopy(TopicSettings requested, TopicCopies rivals) {
+        TopicView model = newestCopy().orElse(null);
+        TopicSettings settings = requested.withPermission(TopicPermission.READ_WRITE);
+        Optional<String> warning = others.absentHost().map(this::replacementWarning);
+        if (model == null) {
+            warning = warning.or(() ->
+                    Optional.of("broker group " + rivals.downHosts().getFirst() + " is down and may also host topic "
+                            + name + ". If it does, its settings can replace those of this copy"));
+        } else {
+            // A report has only the grace periods that have not ended.
+            settings = model.settingsOfNewCopy(0)
+                    .supportedAt(limits.features().current())
+                    .withType(requested.type().orElse(TopicType.NORMAL))
+                    .withQueueCount(requested.queueCount().orElse(0));
+            requireValid(settings, Optional.empty());
+        }
+        requireCapacity(settings, 0, 0);
+        return new Accepted(List.of(), settings, warning, Optional.of(readersOfOtherCopies()));
+    }
+
+    /** An import sets its own offsets, and each broker group reads its own retry and dead-letter topics. */
+    private List<Subscriber> readersOfOtherCopies() {
+        if (!ResourceNames.creatableBySend(name) || others.topics().anyMatch(TopicView::isImporting)) {
+            return List.of();
+        }
+        return others.reports().values().stream()
+                .flatMap(report -> report.readers().stream())
+                .toList();
     }
 
     private String replacementWarning(String host) {
@@ -339,6 +393,6 @@ public final class TopicRules {
     }
 
     private Accepted accept(TopicSettings settings, Optional<String> warning) {
-        return new Accepted(List.copyOf(steps), settings, warning, others.newestCopy());
+        return new Accepted(List.copyOf(steps), settings, warning, Optional.empty());
     }
 }

@@ -257,14 +257,7 @@ final class ChangeSimulation {
         if (changeCountsByTopic.merge(name, 1, Integer::sum) > CHANGES_PER_TOPIC_MAX) {
             return Optional.of("at most " + CHANGES_PER_TOPIC_MAX + " changes of one topic can be checked at once");
         }
-        // The permission for the topic has been checked with the request.
-        AccessPermission needed = AccessPermission.MANAGE_CLUSTER;
-        if (!permissions.contains(needed)) {
-            return Optional.empty();
-        }
-        AdminCaller caller = call.caller();
-        return caller.missingPermission(needed.action(), needed.resource(), needed.name())
-                .map(missing -> "the topic's namespace has no reserve, and " + caller.denialText(missing));
+        return TopicReserveAdmission.denialText(permissions, call.caller());
     }
 
     /** Makes an accepted change in the copy, unless it exceeds a quota. */

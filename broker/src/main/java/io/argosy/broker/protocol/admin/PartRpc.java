@@ -31,9 +31,7 @@ record PartRpc(AdminDependencies broker) {
                 response.hasPartitionMap()
                         ? Optional.of(new PartitionMap(response.getPartitionMap()))
                         : Optional.empty(),
-                response.getReadersList().stream()
-                        .map(TopicProtoConverter::toSubscriber)
-                        .toList(),
+                TopicProtoConverter.toSubscribers(response.getReadersList()),
                 response.getSettings().isEmpty()
                         ? Optional.empty()
                         : Optional.of(

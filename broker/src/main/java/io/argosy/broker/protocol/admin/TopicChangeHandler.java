@@ -37,7 +37,9 @@ import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.route.PartitionMap;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -56,6 +58,10 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             if (groups.size() <= 1 && call.rejectIfOverQuota(Resource.TOPIC, name)) {
                 return;
             }
+            if (plan.readers().isPresent()) {
+                addCopy(name, plan, call);
+                return;
+            }
             CreateTopic command = creationOf(request, plan, call);
             if (!groups.isEmpty()) {
                 new PartitionMapHandler(broker, clock).create(command, groups, call);
@@ -66,24 +72,48 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
         });
     }
 
-    /** Pins the new copy, or gives it the settings of the other copies. The response shows whether that has succeeded. */
-    private CompletableFuture<CreateTopicResponse> completeCreation(
-            TopicCommandOutcome outcome, Accepted plan, AdminCall<?> call) {
-        if (!(outcome instanceof TopicCommandOutcome.Created(TopicView created))) {
-            return CompletableFuture.completedFuture(responseTo(outcome, plan));
+    /** The request does not show that the copy gets a reserve or consumer groups, so their checks follow the plan. */
+    private void addCopy(String name, Accepted plan, AdminCall<CreateTopicResponse> call) {
+        Map<String, Subscriber> readers = new TreeMap<>();
+        plan.readers().orElseThrow().forEach(reader -> readers.putIfAbsent(reader.group(), reader));
+        broker.leader().brokerGroups().stream()
+                .flatMap(cluster -> cluster.members().nameServers().formerConsumerGroups(name).stream())
+                .forEach(group -> readers.putIfAbsent(group, new Subscriber(group, false, List.of())));
+        var command = new ExtendTopicToBrokerGroup(
+                clock.millis(), name, withReserveLimits(name, plan.settings()), List.copyOf(readers.values()));
+        var permissions = new TopicReserveAdmission(broker)
+                .requiredPermissions(name, plan.settings().reserveBytesOr(0));
+        Optional<String> problem = TopicReserveAdmission.denialText(permissions, call.caller())
+                .or(() -> TopicRequestDecoder.sizeProblem(
+                        name, queuesOf(plan), readers.size(), command.encode().remaining()));
+        if (!call.rejectIfPreconditionFails(problem)) {
+            extend(command, plan, call);
         }
-        CompletableFuture<Void> step = plan.settings().pinned().orElse(false)
-                ? run(call).tryCommand(new ConfigureTopic(clock.millis(), created.name(), TopicSettings.PIN))
-                : run(call)
-                        .copySettings(
-                                plan.newestCopy(), broker.state().features().current());
-        return step.thenApply(_ -> {
-            TopicView topic = broker.topics().topic(created.topicId()).orElse(created);
-            return responseTo(new TopicCommandOutcome.Created(topic), plan);
-        });
     }
 
-    /** Settings without a change time override nothing. Chosen settings get one, unless another copy has one. */
+    private void extend(ExtendTopicToBrokerGroup command, Accepted plan, AdminCall<CreateTopicResponse> call) {
+        if (command.subscribers().stream().noneMatch(reader -> rejectIfUnsupported(reader, call))
+                && !call.rejectIfPreconditionFails(reserveQueuesOfNewTopic(command.name(), plan, call))) {
+            call.propose(command, TopicCommandOutcome.class, outcome -> responseTo(outcome, plan));
+        }
+    }
+
+    /** Pins the new topic if the plan says so. The response shows whether that has succeeded. */
+    private CompletableFuture<CreateTopicResponse> completeCreation(
+            TopicCommandOutcome outcome, Accepted plan, AdminCall<?> call) {
+        if (!(outcome instanceof TopicCommandOutcome.Created(TopicView created))
+                || !plan.settings().pinned().orElse(false)) {
+            return CompletableFuture.completedFuture(responseTo(outcome, plan));
+        }
+        return run(call)
+                .tryCommand(new ConfigureTopic(clock.millis(), created.name(), TopicSettings.PIN))
+                .thenApply(_ -> {
+                    TopicView topic = broker.topics().topic(created.topicId()).orElse(created);
+                    return responseTo(new TopicCommandOutcome.Created(topic), plan);
+                });
+    }
+
+    /** Settings without a change time override nothing. Chosen settings get one. */
     private CreateTopic creationOf(CreateTopicRequest request, Accepted plan, AdminCall<?> call) {
         TopicSettings settings =
                 withReserveLimits(request.getName(), plan.settings()).withPinned(Optional.empty());
@@ -95,9 +125,7 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 || !settings.compaction().equals(CompactionPolicy.NONE)
                 || !settings.publishSettings().equals(PublishSettings.NONE);
         long now = clock.millis();
-        long changedMillis = chosen && plan.newestCopy().isEmpty()
-                ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, now)
-                : 0;
+        long changedMillis = chosen ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, now) : 0;
         return CreateTopic.of(now, request.getName(), settings.withChangeTime(changedMillis));
     }
 
@@ -106,23 +134,14 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
         if (call.rejectIfInvalid(TopicRequestDecoder.formatProblem(request))) {
             return;
         }
-        List<Subscriber> readers = request.getReadersList().stream()
-                .map(TopicProtoConverter::toSubscriber)
-                .toList();
+        List<Subscriber> readers = TopicProtoConverter.toSubscribers(request.getReadersList());
         run(call).decide(new TopicRequestDecoder(broker).decode(request), plan -> {
-            if (readers.stream().anyMatch(reader -> rejectIfUnsupported(reader, call))
-                    || call.rejectIfPreconditionFails(reserveQueuesOfNewTopic(name, plan, call))) {
-                return;
-            }
             long now = clock.millis();
             long changedMillis = request.getLike().getChangedMillis();
             TopicSettings settings = withReserveLimits(name, plan.settings())
-                    .withCompaction(plan.settings().compaction().deletingFrom(cleanupGraceEnd(request, now)))
+                    .withCompaction(plan.settings().compaction().startingAt(0, cleanupGraceEnd(request, now)))
                     .withChangeTime(changedMillis == 0 ? 0 : call.settingsChangeMillis(changedMillis, now));
-            call.propose(
-                    new ExtendTopicToBrokerGroup(now, name, settings, readers),
-                    TopicCommandOutcome.class,
-                    outcome -> responseTo(outcome, plan));
+            extend(new ExtendTopicToBrokerGroup(now, name, settings, readers), plan, call);
         });
     }
 

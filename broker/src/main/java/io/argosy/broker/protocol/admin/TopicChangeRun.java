@@ -140,7 +140,7 @@ record TopicChangeRun(
      * Adopts the settings of another copy if they are newer. A change of this copy would otherwise make its outdated settings the
      * newest, which all hosts adopt. If the command fails, the periodic synchronization repeats it.
      */
-    CompletableFuture<Void> copySettings(Optional<TopicView> source, int sharedLevel) {
+    private CompletableFuture<Void> copySettings(Optional<TopicView> source, int sharedLevel) {
         var synchronizer =
                 new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups());
         var command = source.flatMap(copy -> synchronizer.toLocalCommand(copy, sharedLevel, clock.millis()));

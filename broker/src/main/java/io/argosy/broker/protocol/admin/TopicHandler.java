@@ -83,7 +83,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void describeTopic(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
         if (request.getWithPlans()) {
-            call.runOnLeader(() -> TopicReportRpc.serve(dependencies, request.getName(), call));
+            call.runOnLeader(() -> TopicReportRpc.serve(dependencies, request.getName(), clock.millis(), call));
         } else if (request.getWithClients()) {
             call.runOnLeader(() -> respondWithTopicDescription(request, call));
         } else {
@@ -133,9 +133,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         if (request.getWithReaders()) {
             AdminCaller operator = AdminCaller.current();
             List<Subscriber> readers = dependencies.state().consumerGroups().subscribers(topic.topicId());
-            readers.stream()
-                    .filter(reader -> operator.canSeeGroup(reader.group()))
-                    .forEach(reader -> response.addReaders(TopicProtoConverter.toProto(reader)));
+            response.addAllReaders(TopicProtoConverter.visibleReaders(readers, operator));
             response.setAllReaders(response.getReadersCount() == readers.size()
                     && operator.isAllowed(Action.MANAGE, Resource.TOPIC, topic.name()));
         }

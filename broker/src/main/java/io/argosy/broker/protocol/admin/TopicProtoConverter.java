@@ -9,6 +9,7 @@ import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicReader;
 import io.argosy.wire.topic.TopicValues;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -17,7 +18,19 @@ final class TopicProtoConverter {
 
     private TopicProtoConverter() {}
 
-    static Subscriber toSubscriber(TopicReader asked) {
+    static List<Subscriber> toSubscribers(List<TopicReader> readers) {
+        return readers.stream().map(TopicProtoConverter::toSubscriber).toList();
+    }
+
+    /** Returns the readers whose consumer groups the caller may describe. */
+    static List<TopicReader> visibleReaders(List<Subscriber> readers, AdminCaller caller) {
+        return readers.stream()
+                .filter(reader -> caller.canSeeGroup(reader.group()))
+                .map(TopicProtoConverter::toProto)
+                .toList();
+    }
+
+    private static Subscriber toSubscriber(TopicReader asked) {
         return new Subscriber(
                 asked.getGroup(),
                 asked.getPulls(),

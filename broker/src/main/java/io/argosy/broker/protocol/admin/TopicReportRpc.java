@@ -5,6 +5,8 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.TopicCopy;
 import io.argosy.broker.leader.cluster.TopicSurveyor.TopicReport;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.CleanupPolicy;
@@ -13,6 +15,7 @@ import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.route.PartitionMap;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -47,7 +50,7 @@ final class TopicReportRpc {
                 || description.getQueuesList().stream().anyMatch(queue -> queue.getMaxOffset() > 0);
     }
 
-    static void serve(AdminDependencies broker, String name, AdminCall<DescribeTopicResponse> call) {
+    static void serve(AdminDependencies broker, String name, long nowMillis, AdminCall<DescribeTopicResponse> call) {
         BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
         if (cluster == null) {
             call.rejectNoLeader();
@@ -57,7 +60,9 @@ final class TopicReportRpc {
             var response = DescribeTopicResponse.newBuilder();
             report.claims().forEach(claim -> response.addPlans(encode(name, claim)));
             broker.topics().topic(name).ifPresent(topic -> {
-                response.setTopic(AdminResponses.toProto(topic, 0));
+                response.setTopic(AdminResponses.toProto(topic, nowMillis));
+                response.addAllReaders(TopicProtoConverter.visibleReaders(
+                        broker.state().consumerGroups().subscribers(topic.topicId()), call.caller()));
                 new UnreadKafkaRecords(broker, topic, call.caller())
                         .reasonNotToSpread()
                         .ifPresent(response::setReasonNotToSpread);
@@ -83,12 +88,24 @@ final class TopicReportRpc {
                 unread.isEmpty() ? Optional.empty() : Optional.of(unread),
                 response.getTopic().getOtherHostQueuesMap(),
                 isUsed,
-                topic.map(TopicReportRpc::viewOf));
+                topic.map(TopicReportRpc::viewOf),
+                TopicProtoConverter.toSubscribers(response.getReadersList()));
     }
 
     private static TopicView viewOf(TopicInfo topic) {
-        TopicSettings settings = TopicProtoConverter.toSettings(topic)
-                .withChangeTime(topic.getChangedMillis())
+        TopicSettings current = TopicProtoConverter.toSettings(topic);
+        long limitBytes =
+                RetentionSizeLimit.ofRequested(topic.getRetentionBytes()).bytes();
+        long limitUntilMillis = topic.getOldRetentionBytesUntilMillis();
+        long oldLimitBytes = limitUntilMillis == 0
+                ? 0
+                : RetentionSizeLimit.ofRequested(topic.getOldRetentionBytes()).bytes();
+        TopicSettings settings = current.withChangeTime(topic.getChangedMillis())
+                .withRetentionGracePeriod(new RetentionGracePeriod(
+                        topic.getOldRetentionUntilMillis(), Duration.ofMillis(topic.getOldRetentionMillis())))
+                .withSizeLimit(Optional.of(new RetentionSizeLimit(limitBytes, limitUntilMillis, oldLimitBytes)))
+                .withCompaction(
+                        current.compaction().startingAt(topic.getCompactsFromMillis(), topic.getDeletesFromMillis()))
                 .withImportEndIndex(topic.getImporting() ? TopicView.IMPORTING : 0);
         return TopicView.of(topic.getName(), topic.getTopicId(), settings);
     }

@@ -83,15 +83,24 @@ record TopicRequestDecoder(AdminDependencies broker) {
                 && !request.getUnpin();
     }
 
+    /** Returns why a new copy with this many consumer groups does not fit into one log entry. */
+    static Optional<String> sizeProblem(String topic, int queueCount, int readerCount, int bytes) {
+        if ((long) readerCount * queueCount <= TopicLimits.EXTEND_GROUP_QUEUE_PAIRS_MAX
+                && bytes <= TopicLimits.EXTEND_REQUEST_BYTES_MAX) {
+            return Optional.empty();
+        }
+        return Optional.of("topic " + topic + " has too many consumer groups to be spread with " + queueCount
+                + " queues. Request fewer queues with --queues, or remove the topic from unused consumer"
+                + " groups with 'argosy group forget'");
+    }
+
     /** Returns why the request is incomplete, or does not fit into one log entry. */
     static Optional<String> formatProblem(SpreadTopicRequest request) {
         TopicInfo like = request.getLike();
-        if ((long) request.getReadersCount() * like.getQueueCount() > TopicLimits.EXTEND_GROUP_QUEUE_PAIRS_MAX
-                || request.getSerializedSize() > TopicLimits.EXTEND_REQUEST_BYTES_MAX) {
-            return Optional.of("topic " + request.getName() + " has too many consumer groups to be spread with "
-                    + like.getQueueCount()
-                    + " queues. Request fewer queues with --queues, or remove the topic from unused consumer"
-                    + " groups with 'argosy group forget'");
+        Optional<String> tooLarge = sizeProblem(
+                request.getName(), like.getQueueCount(), request.getReadersCount(), request.getSerializedSize());
+        if (tooLarge.isPresent()) {
+            return tooLarge;
         }
         if (request.getReadersList().stream().anyMatch(reader -> reader.getSerializedSize() > 0xffff)) {
             return Optional.of("the filters of one of the topic's consumer groups are too long in total: remove some"

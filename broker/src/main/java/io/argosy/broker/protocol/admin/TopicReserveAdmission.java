@@ -68,6 +68,16 @@ record TopicReserveAdmission(
                 request.getName(), reserved > 0 && addsGroups ? Long.MAX_VALUE : request.getReserveBytes());
     }
 
+    /** Returns why the caller may not have a reserve that needs these permissions. The one for the topic has been checked with the request. */
+    static Optional<String> denialText(List<AccessPermission> permissions, AdminCaller caller) {
+        AccessPermission needed = AccessPermission.MANAGE_CLUSTER;
+        if (!permissions.contains(needed)) {
+            return Optional.empty();
+        }
+        return caller.missingPermission(needed.action(), needed.resource(), needed.name())
+                .map(missing -> "the topic's namespace has no reserve, and " + caller.denialText(missing));
+    }
+
     /** The state machine adds up the reserves as they are set, so their limit is extended by the parts without effect. */
     TopicReserve reserveWithLimits(String topic, long bytes) {
         return new TopicReserve(

@@ -129,15 +129,16 @@ public record CompactionPolicy(
         return NONE.mergedWith(this, 0);
     }
 
-    public CompactionPolicy deletingFrom(long millis) {
+    /** Returns this policy with other ends of its grace periods. */
+    public CompactionPolicy startingAt(long compactsFrom, long deletesFrom) {
         return new CompactionPolicy(
                 givenCleanup,
                 givenDeleteRetentionMillis,
                 givenMinLagMillis,
                 givenMaxLagMillis,
                 givenDirtyRatio,
-                compactsFromMillis,
-                millis);
+                compactsFrom,
+                deletesFrom);
     }
 
     /** Returns the change that gives any topic this policy. */

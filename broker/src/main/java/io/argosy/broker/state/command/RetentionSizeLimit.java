@@ -20,7 +20,7 @@ public record RetentionSizeLimit(long bytes, long graceUntilMillis, long previou
     }
 
     /** Returns the limit of a request, in which only 0 means unlimited. */
-    static RetentionSizeLimit ofRequested(long bytes) {
+    public static RetentionSizeLimit ofRequested(long bytes) {
         return bytes == 0 ? NONE : of(Math.min(bytes, UNLIMITED - 1));
     }
 

@@ -292,7 +292,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Returns a counter that increases whenever a topic's settings change, or a topic is created with settings that
+     * Returns a counter that increases whenever a topic's settings change, or a topic is created or deleted with settings that
      * other broker groups must copy. The counter is reset when the process restarts.
      */
     public long settingsChangeCount() {
@@ -489,9 +489,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     private TopicView newTopic(String name, int queueCount, TopicSettings settings) {
-        long deletesFromMillis = parts.isEnabled(Feature.SPREAD_CLEANUP_GRACE)
-                ? settings.compaction().deletesFromMillis()
-                : 0;
+        CompactionPolicy given = settings.compaction();
+        CompactionPolicy compaction = parts.isEnabled(Feature.SPREAD_CLEANUP_GRACE)
+                ? given.withoutDefaults().startingAt(given.compactsFromMillis(), given.deletesFromMillis())
+                : given.withoutDefaults();
         return new TopicView(
                 name,
                 nextId,
@@ -508,7 +509,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.publishSettings().withoutDefaults(),
                 /* pinned= */ settings.partitionMap().isPresent(),
                 settings.sizeLimit().orElse(RetentionSizeLimit.NONE),
-                settings.compaction().withoutDefaults().deletingFrom(deletesFromMillis),
+                compaction,
                 newQueueList(),
                 settings.partitionMap(),
                 /* importEndIndex= */ 0);
@@ -650,6 +651,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         pendingChanges.add(new Change.Deleted(topic.name(), ++appliedVersion));
+        if (topic.changedMillis() != 0) {
+            settingsChangeCount.incrementAndGet();
+        }
         if (command.restorableUntilMillis() == 0) {
             purge(topic);
         } else {

@@ -152,6 +152,21 @@ public record TopicView(
                 .withSizeLimit(Optional.of(RetentionSizeLimit.of(sizeLimit.bytes())));
     }
 
+    /**
+     * Returns the synchronized settings of a new copy or part, in which no pending change applies earlier than here. A creation cannot
+     * carry a pending retention. The copy gets the old one with an earlier time, so the synchronization starts its grace period.
+     */
+    public TopicSettings settingsOfNewCopy(long nowMillis) {
+        TopicSettings settings = clusterWideSettings()
+                .withPublishSettings(publishSettings.withoutDefaults())
+                .withSizeLimit(Optional.of(sizeLimit))
+                .withCompaction(compaction);
+        if (nowMillis >= retentionGracePeriod.untilMillis() || changedMillis == 0) {
+            return settings;
+        }
+        return settings.withRetention(retentionGracePeriod.retention()).withChangeTime(changedMillis - 1);
+    }
+
     /** Returns the non-default settings, for the stored row. The row has the retention and the queue count elsewhere. */
     TopicSettings storedSettings() {
         return TopicSettings.NONE

@@ -64,7 +64,8 @@ class TopicRulesTest {
     @ParameterizedTest
     @EnumSource(TopicType.class)
     void absentCopyPermitsOnlyChangesThatStillFitIt(TopicType type) {
-        var others = new TopicCopies("g1", new TreeMap<>(), List.of("g2"), List.of(), Optional.empty(), List.of("g2"));
+        var others = new TopicCopies(
+                "g1", new TreeMap<>(), List.of("g2"), List.of(), Optional.empty(), List.of("g2"), List.of());
         List<TopicPlan> plans = new ArrayList<>();
         for (Source source : List.of(Source.OPERATOR, Source.BROADCAST)) {
             plans.add(plan(creation(type, source), others));
@@ -83,7 +84,8 @@ class TopicRulesTest {
     /** A broker group that has just joined is absent until this one hears of it from a name server. */
     @Test
     void creationOfAMapLeavesAbsentBrokerGroupsToTheSurveyOfItsOwner() {
-        var others = new TopicCopies("g1", new TreeMap<>(), List.of("g2"), List.of(), Optional.empty(), List.of("g2"));
+        var others = new TopicCopies(
+                "g1", new TreeMap<>(), List.of("g2"), List.of(), Optional.empty(), List.of("g2"), List.of());
         var mapped = new Create(TOPIC, settings(TopicType.FIFO, 2), Source.OPERATOR, List.of("g1"));
 
         assertThat(plan(mapped, others)).isInstanceOf(Accepted.class);
@@ -134,7 +136,8 @@ class TopicRulesTest {
     @Test
     void queueListWithAnUnreachableHostMayBeInUse() {
         var reports = orderedOnSecond(Map.of("g3", 2), false).reports();
-        var others = new TopicCopies("g1", reports, List.of("g3"), List.of(), Optional.of("g3"), List.of("g3"));
+        var others =
+                new TopicCopies("g1", reports, List.of("g3"), List.of(), Optional.of("g3"), List.of("g3"), List.of());
 
         assertRejected(plan(orderedChanges(2).get(0), others), Cause.TEMPORARY, "forget g3");
     }
@@ -166,9 +169,16 @@ class TopicRulesTest {
                 Optional.empty(),
                 otherHostQueues,
                 isUsed,
-                Optional.empty());
+                Optional.empty(),
+                List.of());
         return new TopicCopies(
-                "g1", new TreeMap<>(Map.of("g2", report)), List.of(), List.of(), Optional.empty(), List.of());
+                "g1",
+                new TreeMap<>(Map.of("g2", report)),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                List.of());
     }
 
     @Test
@@ -248,14 +258,16 @@ class TopicRulesTest {
 
     private static TopicCopies reportedBySecond(Optional<TopicCopy> copy, List<TopicCopy> claims) {
         var reports = new TreeMap<>(Map.of("g2", new TopicReport(copy, claims)));
-        return new TopicCopies("g1", reports, List.of(), List.of(), Optional.empty(), List.of());
+        return new TopicCopies("g1", reports, List.of(), List.of(), Optional.empty(), List.of(), List.of());
     }
 
     private static TopicCopies withoutResponse(String group) {
-        return new TopicCopies("g1", new TreeMap<>(), List.of(group), List.of(), Optional.empty(), List.of());
+        return new TopicCopies(
+                "g1", new TreeMap<>(), List.of(group), List.of(), Optional.empty(), List.of(), List.of());
     }
 
     private static TopicCopies withAbsentHost(String host) {
-        return new TopicCopies("g1", new TreeMap<>(), List.of(host), List.of(), Optional.of(host), List.of(host));
+        return new TopicCopies(
+                "g1", new TreeMap<>(), List.of(host), List.of(), Optional.of(host), List.of(host), List.of());
     }
 }
