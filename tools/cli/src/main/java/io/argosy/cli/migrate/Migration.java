@@ -30,12 +30,9 @@ record Migration(
         Consumer<String> notes) {
 
     SourceBroker broker(String name) {
-        SourceBroker broker = source.brokers().get(name);
-        if (broker == null) {
-            throw CommandFailure.unreachable(
-                    "RocketMQ's name servers do not list broker " + name + "; start its master");
-        }
-        return broker;
+        return source.findBroker(name)
+                .orElseThrow(() -> CommandFailure.unreachable(
+                        "RocketMQ's name servers do not list broker " + name + "; start its master"));
     }
 
     QueueRead read(Origin origin, long offset, int countMax) {

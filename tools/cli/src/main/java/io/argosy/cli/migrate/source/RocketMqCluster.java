@@ -87,6 +87,12 @@ public final class RocketMqCluster implements SourceCluster {
                 addBrokers(Retries.run(access.patience(), "list the brokers", CHECK_ADDRESS, nameServers::allBrokers)));
     }
 
+    @Override
+    public Optional<SourceBroker> findBroker(String broker) {
+        SourceBroker known = addBrokers(Map.of()).get(broker);
+        return Optional.ofNullable(known == null ? brokers().get(broker) : known);
+    }
+
     /** Returns the users of each broker that has any. RocketMQ 5 shows them only to an administrator. */
     public List<SourceUsers> users() {
         return addBrokers(Map.of()).values().stream()
