@@ -104,7 +104,10 @@ record ImportHandler(AdminDependencies dependencies, InstantSource clock) {
         });
     }
 
-    /** An open topic has consumers, whose progress a repeated request must not undo. */
+    /**
+     * An open topic has consumers, whose progress a repeated request must not undo. A dead-letter queue is never closed for an import, so
+     * its offsets only rise.
+     */
     private void setConsumerOffsets(
             TopicView topic, ImportConsumerOffsets request, AdminCall<ChangeImportResponse> call) {
         String group = request.getGroup();
@@ -113,11 +116,12 @@ record ImportHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         var response = ChangeImportResponse.newBuilder().setStatus(AdminResponses.OK);
-        if (!topic.isImporting()) {
+        if (!topic.isImporting() && !ResourceNames.isDlqTopic(topic.name())) {
             call.respond(response.setConflict(true).build());
             return;
         }
-        dependencies.leader().seek(group, topic.topicId(), ResetMode.SEEK, offsets, outcome -> {
+        ResetMode mode = topic.isImporting() ? ResetMode.SEEK : ResetMode.SKIP;
+        dependencies.leader().seek(group, topic.topicId(), mode, offsets, outcome -> {
             if (!outcome.isDone()) {
                 call.end(AdminResponses.statusOfGroupChange(outcome, "argosy group describe"));
                 return;

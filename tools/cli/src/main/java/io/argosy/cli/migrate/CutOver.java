@@ -10,6 +10,8 @@ import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.ReadImportedResponse;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.text.Durations;
@@ -85,6 +87,7 @@ final class CutOver {
                 catchUp(plan.copies());
             }
             migration.requireMatching(plan.copies());
+            plan.proof().requireNoProgressSince(plan.offsets());
         } catch (SourceException | CommandFailure e) {
             throw earlier.isPresent()
                     ? withAdvice(e, stillSealedText(earlier.get().record()))
@@ -187,19 +190,21 @@ final class CutOver {
         if (!hasSameMasters.getAsBoolean()) {
             return false;
         }
-        var proof = new CutOverProof(migration, stored.record());
+        CutOverProof proof = plan.proof().withRecord(stored.record());
         proof.requireNoOtherGroups(offsets, plan.ignoredGroups());
         proof.requireCopiesComplete(state, offsets);
         copyConsumerOffsets(stored.record(), state.copiesOf(topics), offsets);
+        startDeadLetterReaders(stored.record(), state.copiesOf(topics));
 
         if (!seal.awaitSealedReplicas(hasSameMasters)) {
             return false;
         }
         Workers.pause(Duration.ofNanos(sendsEndNanos - System.nanoTime()));
-        proof.requireNoConsumers();
+        proof.requireNoConsumers(offsets);
         proof.requireRoom(state.copiesOf(topics));
         // The saved settings and the recorded ends cover only the queues of the copies.
-        migration.requireMatching(state.copiesOf(topics));
+        List<String> mismatches = migration.mismatchesOf(state.copiesOf(topics));
+        CommandFailure.rejectIfPresent(!mismatches.isEmpty(), String.join("\n", mismatches));
         return openTransactions(stored.record()).isEmpty()
                 && !proof.hasLateSend()
                 && SourceOffsets.read(migration.source(), topics::contains).equals(read)
@@ -250,10 +255,9 @@ final class CutOver {
                             .toList();
                     ends.put(
                             topic.name(),
-                            Workers.map(
-                                    queues,
-                                    queue ->
-                                            migration.broker(name).bounds(queue).end()));
+                            migration.broker(name).bounds(queues).stream()
+                                    .map(SourceBroker.Bounds::end)
+                                    .toList());
                 }
             }
             snapshots.put(name, new CutOverRecord.Snapshot(checkpoint, ends));
@@ -307,6 +311,38 @@ final class CutOver {
             throw CommandFailure.failed("consumer group " + group + " has the offsets " + new TreeMap<>(stored) + " in "
                     + part + " instead of " + wanted);
         }
+    }
+
+    /**
+     * Dead letters get new offsets, so those of their readers cannot be copied. Without any offset, a reader that starts at the latest
+     * message would skip the imported ones.
+     */
+    private void startDeadLetterReaders(CutOverRecord record, List<TopicCopy> copies) {
+        Set<String> deadLetterTopics =
+                record.groups().stream().map(SystemTopics::deadLetterTopic).collect(Collectors.toSet());
+        SourceOffsets offsets = SourceOffsets.read(migration.source(), deadLetterTopics::contains);
+        Set<String> brokerGroups = copies.stream()
+                .flatMap(copy -> copy.parts().stream())
+                .map(TargetTopic::brokerGroup)
+                .collect(Collectors.toSet());
+        for (String reader : record.groups()) {
+            for (String name : offsets.topicsOf(reader)) {
+                var request = CreateTopicRequest.newBuilder()
+                        .setName(name)
+                        .setQueueCount(1)
+                        .build();
+                Workers.forEach(
+                        brokerGroups, brokerGroup -> startAtOldest(reader, target.create(brokerGroup, request)));
+            }
+        }
+    }
+
+    private void startAtOldest(String reader, TargetTopic deadLetters) {
+        Map<Integer, Long> starts = new TreeMap<>();
+        for (int queueId = 0; queueId < deadLetters.info().getQueueCount(); queueId++) {
+            starts.put(queueId, deadLetters.state().getStartOffsets(queueId));
+        }
+        var _ = target.setConsumerOffsets(deadLetters, reader, starts);
     }
 
     /** Returns the offset of the next message that was not skipped, or else the queue's end. Skipped ones would count as lag. */

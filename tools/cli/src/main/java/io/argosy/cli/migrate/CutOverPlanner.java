@@ -36,7 +36,8 @@ record CutOverPlanner(Migration migration) {
             List<TopicCopy> copies,
             SourceOffsets offsets,
             Set<String> ignoredGroups,
-            long remainingCount) {
+            long remainingCount,
+            CutOverProof proof) {
 
         String describe() {
             CutOverRecord record = stored.record();
@@ -179,7 +180,8 @@ record CutOverPlanner(Migration migration) {
     private Plan check(StoredCutOver stored, List<TopicCopy> copies, SourceOffsets offsets, Set<String> ignoredGroups) {
         CutOverRecord record = stored.record();
         var proof = new CutOverProof(migration, record);
-        proof.requireNoConsumers();
+        proof.requireNoConsumers(offsets);
+        proof.checkPermissions(copies);
         proof.requireNoOtherGroups(offsets, ignoredGroups);
         proof.requireCopiesUnchanged(copies);
         List<QueueCopy> queues = TopicCopy.queuesOf(copies);
@@ -196,6 +198,6 @@ record CutOverPlanner(Migration migration) {
         });
         proof.requireRoom(copies);
         copies.forEach(copy -> proof.warnOfDeletionWithoutOffsets(copy, offsets));
-        return new Plan(stored, copies, offsets, ignoredGroups, remaining);
+        return new Plan(stored, copies, offsets, ignoredGroups, remaining, proof);
     }
 }

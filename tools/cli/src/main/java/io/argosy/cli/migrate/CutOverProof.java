@@ -3,22 +3,31 @@ package io.argosy.cli.migrate;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import io.argosy.wire.name.ShellQuoting;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** The conditions under which a cut-over may open its topics. Each {@code require} method fails unless its condition holds. */
-record CutOverProof(Migration migration, CutOverRecord record) {
+/**
+ * The conditions under which a cut-over may open its topics. Each {@code require} method fails unless its condition holds.
+ *
+ * @param storeTimes of the first unread messages, by queue and offset, so that they are not read again while the topics are sealed
+ */
+record CutOverProof(Migration migration, CutOverRecord record, Map<Map.Entry<Origin, Long>, Long> storeTimes) {
 
     /** The bits of a system flag that mark the message of a transaction. */
     private static final int TRANSACTION_FLAGS = 0xC;
@@ -26,9 +35,88 @@ record CutOverProof(Migration migration, CutOverRecord record) {
     /** The time that consumers get for the messages that they have not read yet. */
     private static final Duration READING_TIME = Duration.ofDays(1);
 
-    void requireNoConsumers() {
+    CutOverProof(Migration migration, CutOverRecord record) {
+        this(migration, record, new ConcurrentHashMap<>());
+    }
+
+    CutOverProof withRecord(CutOverRecord later) {
+        return new CutOverProof(migration, later, storeTimes);
+    }
+
+    void requireNoConsumers(SourceOffsets offsets) {
         requireNoConsumersInRocketMq();
+        Workers.forEach(migration.source().brokers().values(), broker -> requireNoWaitingPop(broker, offsets));
         requireNoConsumersInArgosy();
+    }
+
+    /** A proxy does not register its gRPC consumers with the brokers. They have offsets from their first request on. */
+    private void requireNoWaitingPop(SourceBroker broker, SourceOffsets offsets) {
+        // RocketMQ would create an unknown consumer group for the request.
+        Set<String> known = broker.consumerGroups().keySet();
+        Workers.forEach(record.groups().stream().filter(known::contains).toList(), group -> {
+            List<SourceQueue> queues = offsets.of(group).keySet().stream()
+                    .filter(origin -> origin.broker().equals(broker.name()))
+                    .flatMap(origin -> Stream.of(
+                            origin.queue(), new SourceQueue(origin.queue().topic(), -1)))
+                    .distinct()
+                    .toList();
+            CommandFailure.rejectIfPresent(
+                    broker.hasWaitingPop(group, queues),
+                    "consumer group " + group + " still has a gRPC or POP consumer that waits for messages on broker "
+                            + broker.name() + "; stop the consumers of " + String.join(", ", record.groups())
+                            + " first. The last request of a stopped one can wait for another 30 seconds");
+        });
+    }
+
+    /** A consumer that has a backlog never waits for messages, and one without heartbeats is never listed. */
+    void requireNoProgressSince(SourceOffsets earlier) {
+        SourceOffsets now = SourceOffsets.read(migration.source(), Set.copyOf(record.topics())::contains);
+        for (String group : record.groups()) {
+            now.of(group)
+                    .forEach((origin, offset) -> CommandFailure.rejectIfPresent(
+                            offset > earlier.of(group).getOrDefault(origin, offset),
+                            "consumer group " + group + " is still reading " + origin
+                                    + ", where its offset has risen since the plan; stop the consumers of "
+                                    + String.join(", ", record.groups()) + " first"));
+        }
+    }
+
+    /** A copy gets its permission when it begins. A read-only source may only mean that the operator has stopped the producers. */
+    void checkPermissions(List<TopicCopy> copies) {
+        Map<String, TopicPermission> inRocketMq = new HashMap<>();
+        record.savedSettings()
+                .keySet()
+                .forEach(broker -> record.settingsOf(broker)
+                        .forEach(topic -> inRocketMq.put(topic.name(), topic.clientPermission())));
+        for (TopicCopy copy : copies) {
+            for (TargetTopic part : copy.parts()) {
+                TopicPermission own = part.info().getPermission();
+                TopicPermission wanted = inRocketMq.getOrDefault(copy.name(), own);
+                if (!nameOf(own).equals(nameOf(wanted))) {
+                    String text = part + " has the permission " + nameOf(own) + ", but in RocketMQ it has "
+                            + nameOf(wanted) + "; to keep that, run 'argosy topic alter --permission " + nameOf(wanted)
+                            + " " + ShellQuoting.quoteLastArgument(copy.name()) + "'";
+                    CommandFailure.rejectIfPresent(
+                            isReadable(own) && !isReadable(wanted),
+                            text + ". A cut-over opens no messages to consumers that RocketMQ rejects");
+                    migration.notes().accept("warning: " + text);
+                }
+            }
+        }
+    }
+
+    private static boolean isReadable(TopicPermission permission) {
+        return permission != TopicPermission.TOPIC_PERMISSION_WRITE
+                && permission != TopicPermission.TOPIC_PERMISSION_NONE;
+    }
+
+    private static String nameOf(TopicPermission permission) {
+        return switch (permission) {
+            case TOPIC_PERMISSION_READ -> "read";
+            case TOPIC_PERMISSION_WRITE -> "write";
+            case TOPIC_PERMISSION_NONE -> "none";
+            default -> "read-write";
+        };
     }
 
     /** A consumer that still runs would process messages after its offsets are copied. */
@@ -153,17 +241,27 @@ record CutOverProof(Migration migration, CutOverRecord record) {
                 "the size limit of topic " + topic.getName() + " could delete messages that consumer group " + group
                         + " has not read; run " + alter
                         + " --retention-bytes none', and set the limit after the cut-over");
-        List<StoredRemotingMessage> oldest =
-                migration.read(queue.origin(), firstUnread, 1).messages();
-        long storeMillis = oldest.isEmpty()
-                ? storeMillisOfCopy(queue, firstUnread)
-                : oldest.get(0).storeMillis();
+        long storeMillis = storeMillisOf(queue, firstUnread);
         Duration needed = READING_TIME.plusMillis(migration.clock().millis() - storeMillis);
         CommandFailure.rejectIfPresent(
                 topic.getRetentionMillis() < needed.toMillis(),
                 "the retention of topic " + topic.getName()
                         + " would delete messages within a day that consumer group " + group + " has not read; run "
                         + alter + " --retention " + (needed.toDays() + 1) + "d'");
+    }
+
+    private long storeMillisOf(QueueCopy queue, long offset) {
+        Long known = storeTimes.get(Map.entry(queue.origin(), offset));
+        if (known != null) {
+            return known;
+        }
+        List<StoredRemotingMessage> found =
+                migration.read(queue.origin(), offset, 1).messages();
+        long millis = found.isEmpty()
+                ? storeMillisOfCopy(queue, offset)
+                : found.getFirst().storeMillis();
+        storeTimes.put(Map.entry(queue.origin(), offset), millis);
+        return millis;
     }
 
     /** RocketMQ can have deleted a message that the copy still has. */
@@ -189,9 +287,11 @@ record CutOverProof(Migration migration, CutOverRecord record) {
         List<TopicCopy> copies = state.copiesOf(record.topics());
         requireCopiesUnchanged(copies);
         Map<Origin, Long> ends = record.endOffsets();
+        Map<Origin, SourceBroker.Bounds> bounds = migration.sourceBounds(TopicCopy.queuesOf(copies));
         Workers.forEach(TopicCopy.queuesOf(copies), queue -> {
             long end = Objects.requireNonNull(ends.get(queue.origin()));
-            long sourceStart = migration.boundsOf(queue).start();
+            long sourceStart =
+                    Objects.requireNonNull(bounds.get(queue.origin())).start();
             if (queue.endOffset() != end || queue.verifiedOffset() != end || queue.startOffset() > sourceStart) {
                 throw CommandFailure.failed(
                         queue.origin() + " has the offsets " + sourceStart + " to " + end + ", but its copy has "
@@ -208,12 +308,18 @@ record CutOverProof(Migration migration, CutOverRecord record) {
 
     /** Returns whether a send or a commit was stored beyond a recorded end. Delayed messages may be, and are imported later. */
     boolean hasLateSend() {
-        return Workers.map(record.endOffsets().entrySet(), end -> hasLateSend(end.getKey(), end.getValue()))
+        Map<Origin, Long> ends = record.endOffsets();
+        Map<Origin, SourceBroker.Bounds> bounds = migration.boundsOf(ends.keySet());
+        return Workers.map(
+                        ends.entrySet(),
+                        end -> hasLateSend(
+                                end.getKey(),
+                                end.getValue(),
+                                Objects.requireNonNull(bounds.get(end.getKey())).end()))
                 .contains(true);
     }
 
-    private boolean hasLateSend(Origin origin, long recordedEnd) {
-        long end = migration.broker(origin.broker()).bounds(origin.queue()).end();
+    private boolean hasLateSend(Origin origin, long recordedEnd, long end) {
         long offset = recordedEnd;
         while (offset < end) {
             List<StoredRemotingMessage> arrivals = migration

@@ -8,6 +8,7 @@ import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceCluster;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * The two clusters of a migration, and the options that all its steps share.
@@ -43,13 +45,21 @@ record Migration(
 
     /** Returns the present offsets of the queues in RocketMQ. */
     Map<Origin, SourceBroker.Bounds> sourceBounds(List<QueueCopy> queues) {
-        Map<Origin, SourceBroker.Bounds> bounds = new ConcurrentHashMap<>();
-        Workers.forEach(queues, queue -> bounds.put(queue.origin(), boundsOf(queue)));
-        return bounds;
+        return boundsOf(queues.stream().map(QueueCopy::origin).toList());
     }
 
-    SourceBroker.Bounds boundsOf(QueueCopy queue) {
-        return broker(queue.origin().broker()).bounds(queue.origin().queue());
+    Map<Origin, SourceBroker.Bounds> boundsOf(Collection<Origin> origins) {
+        Map<Origin, SourceBroker.Bounds> bounds = new ConcurrentHashMap<>();
+        Workers.forEach(
+                origins.stream().collect(Collectors.groupingBy(Origin::broker)).entrySet(), ofBroker -> {
+                    List<Origin> own = ofBroker.getValue();
+                    List<SourceBroker.Bounds> found = broker(ofBroker.getKey())
+                            .bounds(own.stream().map(Origin::queue).toList());
+                    for (int i = 0; i < own.size(); i++) {
+                        bounds.put(own.get(i), found.get(i));
+                    }
+                });
+        return bounds;
     }
 
     /** Returns a sentence for each change that keeps unopened copies from being cut over: other queues, missing offsets, or a drain. */
@@ -62,8 +72,9 @@ record Migration(
             copy.layout().drainProblem(draining).ifPresent(mismatches::add);
             topics.queueChangeSince(copy).ifPresentOrElse(mismatches::add, () -> queues.addAll(copy.queues()));
         }
-        Workers.map(queues, queue -> queue.mismatchWith(boundsOf(queue)))
-                .forEach(mismatch -> mismatch.ifPresent(mismatches::add));
+        Map<Origin, SourceBroker.Bounds> bounds = sourceBounds(queues);
+        queues.forEach(queue -> queue.mismatchWith(Objects.requireNonNull(bounds.get(queue.origin())))
+                .ifPresent(mismatches::add));
         return mismatches;
     }
 

@@ -421,6 +421,19 @@ final class CutOverTest extends MigrationFixture {
     }
 
     @Test
+    void queueWithoutNewMessagesIsReadOnceWhileItIsSealed() {
+        a().create(topic, 1).send(topic, 0, 2);
+        a().commit(group, topic, 0, 0);
+        follow();
+        List<String> requests = new CopyOnWriteArrayList<>();
+        source.beforeRequest = requests::add;
+
+        cutOver();
+
+        assertThat(requests.subList(requests.indexOf("seal"), requests.size())).containsOnlyOnce("read");
+    }
+
+    @Test
     void runningConsumerStopsTheCutOverBeforeTheSeal() {
         followATopicWithPendingMessages();
         b().consumers

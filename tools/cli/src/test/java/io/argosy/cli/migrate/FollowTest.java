@@ -152,6 +152,33 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void copyThatAllowsReadsWhichRocketMqNowDeniesIsNotCutOver() {
+        a().create(topic, 1).send(topic, 0, 1);
+        follow();
+        a().topics.put(topic, new SourceTopic(topic, SourceTopic.Kind.USER, 1, 1, 2, "SINGLE_TAG", 0, false, Map.of()));
+
+        assertThatThrownBy(this::cutOver).hasMessageContaining("argosy topic alter --permission write " + topic);
+        assertThat(a().writeCount).hasValue(0);
+
+        site.run("topic alter --permission write", topic).assertSucceeded();
+        cutOver();
+        assertThat(notes).noneMatch(note -> note.contains("permission"));
+    }
+
+    @Test
+    void planWarnsOfATopicThatHasBecomeReadOnlyInRocketMq() {
+        a().create(topic, 1).send(topic, 0, 1);
+        follow();
+        a().topics.put(topic, readOnlyTopic());
+
+        cutOver();
+
+        assertThat(notes)
+                .anyMatch(note ->
+                        note.startsWith("warning:") && note.contains("argosy topic alter --permission read " + topic));
+    }
+
+    @Test
     void topicsWhoseKeysWouldMoveStayAndTheOthersAreCopied() {
         String unrouted = "unrouted-" + topic;
         String other = "other-" + topic;

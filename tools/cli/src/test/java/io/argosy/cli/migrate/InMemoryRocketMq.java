@@ -99,6 +99,7 @@ final class InMemoryRocketMq implements SourceCluster {
 
         final NavigableMap<String, SourceTopic> topics = new ConcurrentSkipListMap<>();
         final Map<String, List<SourceBroker.Consumer>> consumers = new ConcurrentHashMap<>();
+        final Set<Map.Entry<String, SourceQueue>> waitingPops = ConcurrentHashMap.newKeySet();
         final List<OpenTransaction> openTransactions = new CopyOnWriteArrayList<>();
         final List<UnexpectedArrival> unexpectedArrivals = new CopyOnWriteArrayList<>();
         private final List<PendingItem> lateRecalls = new CopyOnWriteArrayList<>();
@@ -245,6 +246,11 @@ final class InMemoryRocketMq implements SourceCluster {
         public List<SourceBroker.Consumer> consumers(String group) {
             beforeRequest.accept("consumers");
             return consumers.getOrDefault(group, List.of());
+        }
+
+        @Override
+        public boolean hasWaitingPop(String group, List<SourceQueue> polled) {
+            return polled.stream().anyMatch(queue -> waitingPops.contains(Map.entry(group, queue)));
         }
 
         @Override

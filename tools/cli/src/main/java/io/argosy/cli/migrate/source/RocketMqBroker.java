@@ -13,11 +13,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Gatherers;
 
 /** A running RocketMQ broker. */
 final class RocketMqBroker implements SourceBroker, AutoCloseable {
 
     private static final SourceRequest LIST_TOPICS = SourceRequest.of(RequestCode.LIST_TOPIC_CONFIGS.number());
+
+    /** Keeps the requests that are sent together far below the capacity of RocketMQ's request queues. */
+    private static final int BATCH_QUEUES_MAX = 128;
 
     private final String cluster;
     private final BrokerChannel channel;
@@ -136,6 +140,37 @@ final class RocketMqBroker implements SourceBroker, AutoCloseable {
                         topics,
                         json.text("consumeType").orElse("").equals("CONSUME_POP"),
                         json.text("messageModel").orElse("").equals("BROADCASTING")))
+                .toList();
+    }
+
+    /** An error response means that no request waits, because RocketMQ rejects a POP request in the same cases. */
+    @Override
+    public boolean hasWaitingPop(String group, List<SourceQueue> queues) {
+        // RocketMQ 4 has no POP, and lacks this setting.
+        if (queues.isEmpty() || !settings().containsKey("popPollingSize")) {
+            return false;
+        }
+        return queues.stream()
+                .map(queue -> SourceRequest.of(
+                        SourceRequest.COUNT_WAITING_POPS,
+                        "consumerGroup",
+                        group,
+                        "topic",
+                        queue.topic(),
+                        "queueId",
+                        queue.id()))
+                .gather(Gatherers.windowFixed(BATCH_QUEUES_MAX))
+                .flatMap(requests ->
+                        channel.exchange("look for POP consumers of group '" + group + "'", requests).stream())
+                .anyMatch(response ->
+                        !response.fields().getOrDefault("pollingNum", "0").equals("0"));
+    }
+
+    @Override
+    public List<Bounds> bounds(List<SourceQueue> queues) {
+        return queues.stream()
+                .gather(Gatherers.windowFixed(BATCH_QUEUES_MAX))
+                .flatMap(batch -> reader.bounds(batch).stream())
                 .toList();
     }
 

@@ -42,8 +42,19 @@ public interface SourceBroker {
 
     List<Consumer> consumers(String group);
 
+    /**
+     * Returns whether a POP request of the consumer group waits for messages of one of the queues. This shows the gRPC consumers
+     * behind a proxy, which {@link #consumers} omits. The queue ID -1 stands for the requests that name no queue.
+     */
+    boolean hasWaitingPop(String group, List<SourceQueue> queues);
+
     /** Returns the offsets of a queue, even if its topic is sealed. Both are 0 if the queue never had a message. */
     Bounds bounds(SourceQueue queue);
+
+    /** Returns the offsets of the queues, in their order. */
+    default List<Bounds> bounds(List<SourceQueue> queues) {
+        return queues.stream().map(this::bounds).toList();
+    }
 
     /**
      * Reads up to {@code maxCount} consecutive messages, also from a sealed or write-only topic. It returns fewer if

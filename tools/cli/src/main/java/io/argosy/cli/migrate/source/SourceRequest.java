@@ -22,6 +22,7 @@ record SourceRequest(int code, Map<String, String> fields, ByteString body) {
     static final int GET_TIMER_CHECKPOINT = 60;
     static final int GET_TIME_SPANS = 303;
     static final int QUERY_QUEUE_INDEX = 321;
+    static final int COUNT_WAITING_POPS = 200_055;
 
     private static final String SIGNATURE_ALGORITHM = "HmacSHA1";
 

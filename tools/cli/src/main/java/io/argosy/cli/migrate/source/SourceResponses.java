@@ -23,6 +23,8 @@ final class SourceResponses {
         return remark.contains("AclException")
                 || (response.code() == RemotingResponseCode.NO_PERMISSION
                         && !remark.contains("pulling message is forbidden")
+                        && !remark.contains("peeking message is forbidden")
+                        && !remark.contains("subscription group no permission")
                         && !remark.contains("topic does not match the message"));
     }
 

@@ -114,6 +114,11 @@ public final class FakeRocketMq implements AutoCloseable {
                 request -> request.response(responseCode, remark, Map.of(), ByteString.copyFromUtf8(body)));
     }
 
+    /** Responds to all requests with this code successfully, with these fields. */
+    synchronized void respond(int requestCode, Map<String, String> fields) {
+        overrides.put(requestCode, request -> request.response(0, "", fields, ByteString.EMPTY));
+    }
+
     public synchronized void append(SourceQueue queue, UnaryOperator<StoredRemotingMessageBuilder> message) {
         topics.putIfAbsent(queue.topic(), SourceTopic.of(queue.topic(), queue.id() + 1));
         var builder = new StoredRemotingMessageBuilder(

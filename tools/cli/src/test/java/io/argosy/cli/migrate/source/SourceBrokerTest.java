@@ -172,6 +172,34 @@ final class SourceBrokerTest {
     }
 
     @Test
+    void knownBrokerIsFoundWithoutTheNameServers() {
+        int requestCount = rocketMq.requests().size();
+
+        assertThat(source.findBroker("broker-a")).containsSame(broker);
+        assertThat(rocketMq.requests()).hasSize(requestCount);
+
+        rocketMq.register("broker-b", rocketMq);
+        assertThat(source.findBroker("broker-b")).isPresent();
+        assertThat(source.findBroker("broker-c")).isEmpty();
+    }
+
+    @Test
+    void waitingPopIsFoundOnlyWhereRocketMqServesPop() {
+        List<SourceQueue> queues = List.of(QUEUE);
+        rocketMq.respond(SourceRequest.COUNT_WAITING_POPS, Map.of("pollingNum", "1"));
+        assertThat(broker.hasWaitingPop("billing", queues)).isFalse();
+
+        rocketMq.set("popPollingSize", "1024");
+        assertThat(broker.hasWaitingPop("billing", queues)).isTrue();
+
+        for (String remark : List.of(
+                "the topic[orders] peeking message is forbidden", "subscription group no permission, billing")) {
+            rocketMq.respond(SourceRequest.COUNT_WAITING_POPS, 16, remark, "");
+            assertThat(broker.hasWaitingPop("billing", queues)).isFalse();
+        }
+    }
+
+    @Test
     void brokerThatTheRouteOmitsStillCountsForItsTopics() {
         fill(1, false);
 
