@@ -79,9 +79,10 @@ public final class BackupOffloadStore implements OffloadStore {
 
     /** Returns why this leader's backup makes no progress. Offloading never passes the backup, so it then attempts no upload. */
     public Optional<String> backupProblem() {
-        return archiver.uploadObstacle()
-                .filter(any -> FileGrouping.offloadsNewFiles(dependencies.state()))
-                .map(any -> "the backup makes no progress, and 'argosy backup status' shows why");
+        if (archiver.uploadObstacle().isEmpty() || !FileGrouping.offloadsNewFiles(dependencies.state())) {
+            return Optional.empty();
+        }
+        return Optional.of("the backup makes no progress, and 'argosy backup status' shows why");
     }
 
     /** Returns the time from which another cluster may delete the objects of offloaded files; 0 if none can. */

@@ -308,31 +308,34 @@ final class ReceiveResponder {
         memory.release();
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        if (cause instanceof RaftNode.NotLeaderException) {
-            completion.notLeader();
-            // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent messages
-            // available to other consumers again.
-            shared.loop().execute(() -> revokeLeasesOfUnsentMessages(delivery));
-        } else if (cause instanceof FileNotCachedException miss) {
-            shared.loop().execute(() -> {
-                loadObstacle = Obstacle.DOWNLOAD;
-                if (!active.closed()) {
-                    active.awaitDownload(queueId, miss);
-                }
-                revokeLeases(delivery, Optional.empty(), false);
-            });
-        } else if (cause instanceof MissingObjectException missing) {
-            shared.loop().execute(() -> {
-                loadObstacle = Obstacle.DOWNLOAD;
-                operation.failUnlessOtherQueuesHaveMessages(missing);
-                if (!active.closed()) {
-                    active.pauseAtMissingObject(queueId);
-                }
-                revokeLeases(delivery, Optional.empty(), false);
-            });
-        } else {
-            log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
-            shared.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));
+        switch (cause) {
+            case RaftNode.NotLeaderException _ -> {
+                completion.notLeader();
+                // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent
+                // messages available to other consumers again.
+                shared.loop().execute(() -> revokeLeasesOfUnsentMessages(delivery));
+            }
+            case FileNotCachedException miss ->
+                shared.loop().execute(() -> {
+                    loadObstacle = Obstacle.DOWNLOAD;
+                    if (!active.closed()) {
+                        active.awaitDownload(queueId, miss);
+                    }
+                    revokeLeases(delivery, Optional.empty(), false);
+                });
+            case MissingObjectException missing ->
+                shared.loop().execute(() -> {
+                    loadObstacle = Obstacle.DOWNLOAD;
+                    operation.failUnlessOtherQueuesHaveMessages(missing);
+                    if (!active.closed()) {
+                        active.pauseAtMissingObject(queueId);
+                    }
+                    revokeLeases(delivery, Optional.empty(), false);
+                });
+            default -> {
+                log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
+                shared.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));
+            }
         }
     }
 

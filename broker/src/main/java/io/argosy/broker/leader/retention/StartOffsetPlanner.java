@@ -60,7 +60,7 @@ record StartOffsetPlanner(QueueIndex queues) {
                 byAge ? nowMillis - topic.retentionAt(nowMillis).toMillis() : Long.MIN_VALUE,
                 topic.retentionBytesAt(nowMillis),
                 Cut.NONE,
-                offloaded.filter(any -> queues.hasOffloaded(topic.topicId())));
+                queues.hasOffloaded(topic.topicId()) ? offloaded : Optional.empty());
     }
 
     /**

@@ -93,16 +93,20 @@ final class TopicSequencesTest {
 
     private static void forEach(TopicCluster cluster, List<TopicSequence> sequences, Task task) {
         Queue<TopicSequence> remaining = new ConcurrentLinkedQueue<>(sequences);
-        ParallelRequests.start(Collections.nCopies(THREADS, remaining), queue -> runAll(cluster, queue, task))
-                .forEach(Supplier::get);
+        var counts =
+                ParallelRequests.start(Collections.nCopies(THREADS, remaining), queue -> runAll(cluster, queue, task));
+        assertThat(counts.stream().mapToInt(Supplier::get).sum()).isEqualTo(sequences.size());
     }
 
-    private static boolean runAll(TopicCluster cluster, Queue<TopicSequence> remaining, Task task) {
+    /** Returns the number of sequences that this thread has taken. */
+    private static int runAll(TopicCluster cluster, Queue<TopicSequence> remaining, Task task) {
         try (var topics = new StoredTopics(cluster)) {
+            int count = 0;
             for (TopicSequence next = remaining.poll(); next != null; next = remaining.poll()) {
                 task.run(next, topics);
+                count++;
             }
-            return true;
+            return count;
         } catch (Exception e) {
             throw new IllegalStateException("cannot run a sequence", e);
         }
