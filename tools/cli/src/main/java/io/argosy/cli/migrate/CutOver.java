@@ -384,7 +384,16 @@ final class CutOver {
         if (failure.isPresent()) {
             return "The rollback has failed too: " + failure.get().getMessage() + ". " + stillSealedText(mine.record());
         }
+        if (current.isEmpty()) {
+            return "RocketMQ is unsealed, but Argosy may still record the cut-over, which pauses 'follow'. "
+                    + unfinishedText(mine.record().topics().get(0));
+        }
         return "RocketMQ is unsealed, and the copies are kept.";
+    }
+
+    static String unfinishedText(String topic) {
+        return "If the cut-over is no longer running, repeat it, or end it with 'argosy migrate rocketmq abandon"
+                + " --keep-copies " + ShellQuoting.quoteLastArgument(topic) + "'.";
     }
 
     static String stillSealedText(CutOverRecord record) {

@@ -32,6 +32,10 @@ final class Follower {
     private final Set<String> considered = new HashSet<>();
 
     private final Set<String> followed = new TreeSet<>();
+
+    /** The followed topics that have an unfinished cut-over. */
+    private final Set<String> paused = new TreeSet<>();
+
     private Set<String> printedFailures = Set.of();
     private long storedCount;
 
@@ -66,6 +70,7 @@ final class Follower {
         }
         round.requireNoFailure();
         migration.requireMatching(activeCopies());
+        CommandFailure.rejectIfPresent(paused.stream().findFirst().map(Follower::pauseText));
     }
 
     /** Runs until every topic is cut over or abandoned. It outlasts outages of both clusters. */
@@ -202,15 +207,23 @@ final class Follower {
                     state.copyOf(topic).filter(found -> !found.layout().abandoned());
             if (state.isSwitched(topic) || copy.isEmpty()) {
                 followed.remove(topic);
+                paused.remove(topic);
                 migration
                         .notes()
                         .accept("topic " + topic
                                 + (state.isSwitched(topic) ? " is cut over" : " has no copy any more"));
             } else if (state.cutOverOf(topic).isEmpty()) {
+                paused.remove(topic);
                 active.add(copy.get());
+            } else if (paused.add(topic)) {
+                migration.notes().accept(pauseText(topic));
             }
         }
         return active;
+    }
+
+    private static String pauseText(String topic) {
+        return "topic " + topic + " is not copied until its cut-over ends. " + CutOver.unfinishedText(topic);
     }
 
     /** Prints the progress every few seconds, unless nothing has changed. */

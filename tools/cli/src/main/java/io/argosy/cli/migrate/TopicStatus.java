@@ -5,6 +5,7 @@ import io.argosy.admin.format.OutputFields;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.cli.migrate.source.SourceTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,8 +47,18 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
         List<TopicCopy> copies = first.copiesOf(topics);
         Stream.concat(migration.mismatchesOf(copies).stream(), migration.replacedMessagesOf(copies).stream())
                 .forEach(change -> migration.notes().accept("warning: " + change));
-        List<UnrecordedSeal> seals =
-                UnrecordedSeal.find(SourceTopics.of(migration.source()), migration.target(), topics);
+        SourceTopics source = SourceTopics.of(migration.source());
+        for (String topic : topics) {
+            if (first.cutOverOf(topic).isPresent()
+                    && source.settingsOf(topic).values().stream().noneMatch(SourceTopic::isSealed)) {
+                migration
+                        .notes()
+                        .accept("warning: topic " + topic
+                                + " has an unfinished cut-over, but is not sealed in RocketMQ. "
+                                + CutOver.unfinishedText(topic));
+            }
+        }
+        List<UnrecordedSeal> seals = UnrecordedSeal.find(source, migration.target(), topics);
         seals.forEach(seal -> migration.notes().accept("warning: " + seal.problem()));
         long startNanos = System.nanoTime();
         List<QueueCopy> queues = TopicCopy.queuesOf(copies);

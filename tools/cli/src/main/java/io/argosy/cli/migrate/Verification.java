@@ -3,6 +3,7 @@ package io.argosy.cli.migrate;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.migrate.BrokerMapping.Segment;
 import io.argosy.cli.migrate.source.PendingItem;
 import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.QueueRead;
@@ -59,22 +60,27 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
     }
 
     /**
-     * Returns the consumer groups that no cut-over has moved, and that have retries or dead letters in RocketMQ. An ignored consumer
+     * Returns the consumer groups that have retries or dead letters on a broker from which no cut-over has moved them. An ignored consumer
      * group, or one whose topics were deleted, belongs to no remaining topic.
      */
     static Set<String> groupsWithMessagesLeft(Migration migration, MigrationState state) {
-        Set<String> moved = state.copiesOf(List.of()).stream()
+        List<CutOverRecord> records = state.copiesOf(List.of()).stream()
                 .flatMap(copy -> state.cutOverOf(copy.name()).stream())
-                .filter(cutOver -> cutOver.phase().isPastPointOfNoReturn())
-                .flatMap(cutOver -> cutOver.record().groups().stream())
-                .collect(Collectors.toSet());
+                .distinct()
+                .map(StoredCutOver::record)
+                .filter(record -> record.phase().isPastPointOfNoReturn())
+                .toList();
         Set<String> groups = new TreeSet<>();
-        Workers.map(migration.source().brokers().values(), broker -> groupsWithMessagesOn(broker, moved))
+        Workers.map(migration.source().brokers().values(), broker -> groupsWithMessagesOn(broker, records))
                 .forEach(groups::addAll);
         return groups;
     }
 
-    private static Set<String> groupsWithMessagesOn(SourceBroker broker, Set<String> moved) {
+    private static Set<String> groupsWithMessagesOn(SourceBroker broker, List<CutOverRecord> records) {
+        Set<String> moved = records.stream()
+                .filter(record -> record.snapshots().containsKey(broker.name()))
+                .flatMap(record -> record.groups().stream())
+                .collect(Collectors.toSet());
         Set<String> groups = new TreeSet<>(broker.consumerGroups().keySet());
         // A dead-letter queue outlives its consumer group.
         broker.topics().keySet().stream()
@@ -124,8 +130,15 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
                 problems.add("the pending messages of topic " + topic
                         + " cannot be checked, because the first topic of its cut-over was deleted with the record");
             }
+            List<Segment> copied = state.requireCopyOf(topic).layout().segments();
             source.settingsOf(topic).forEach((broker, settings) -> {
-                if (!settings.isSealed()) {
+                if (copied.stream().noneMatch(segment -> segment.broker().equals(broker))) {
+                    problems.add("topic " + topic
+                            + " is also on a broker that was down or lacked it during the cut-over, so Argosy"
+                            + " has none of its messages from broker " + broker
+                            + ". Let the consumers read them in RocketMQ,"
+                            + " including delayed ones, and then delete the topic on that broker");
+                } else if (!settings.isSealed()) {
                     problems.add("topic " + topic + " is not sealed on broker " + broker
                             + ", so producers can still send to RocketMQ");
                 }
