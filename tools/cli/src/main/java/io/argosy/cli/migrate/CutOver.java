@@ -245,8 +245,11 @@ final class CutOver {
     /** Reads each checkpoint before the end offsets, so that a message that becomes due in between is in both. */
     private Map<String, CutOverRecord.Snapshot> takeSnapshots(CutOverRecord record) {
         Map<String, CutOverRecord.Snapshot> snapshots = new ConcurrentHashMap<>();
+        Map<String, Set<String>> readers =
+                SourceOffsets.readWithDeadLetters(migration.source(), List.of()).groupsByTopic();
+        readers.values().forEach(groups -> groups.retainAll(record.groups()));
         Workers.forEach(record.savedSettings().keySet(), name -> {
-            String checkpoint = pendingOf(record, name).checkpoint();
+            String checkpoint = pendingOf(record, name).checkpoint(readers);
             Map<String, List<Long>> ends = new TreeMap<>();
             for (SourceTopic topic : record.settingsOf(name)) {
                 if (record.topics().contains(topic.name())) {

@@ -67,7 +67,7 @@ record CutOverPlanner(Migration migration) {
         SourceTopics source = SourceTopics.of(migration.source());
         UnrecordedSeal.requireNone(source, migration.target(), requested);
         Set<String> applicationTopics = source.applicationTopics();
-        SourceOffsets offsets = SourceOffsets.read(migration.source(), applicationTopics::contains);
+        SourceOffsets offsets = SourceOffsets.readWithDeadLetters(migration.source(), applicationTopics);
         Map<String, Set<String>> topicsByGroup =
                 subscriptions(topic -> applicationTopics.contains(topic) || ResourceNames.isDlqTopic(topic));
         for (String group : ignoredGroups) {
@@ -113,7 +113,7 @@ record CutOverPlanner(Migration migration) {
         List<String> topics = stored.record().topics();
         List<TopicCopy> copies = state.copiesOf(topics);
         migration.requireMatching(copies);
-        return check(stored, copies, SourceOffsets.read(migration.source(), topics::contains), ignoredGroups);
+        return check(stored, copies, SourceOffsets.readWithDeadLetters(migration.source(), topics), ignoredGroups);
     }
 
     /** A consumer that has committed nothing, such as a broadcasting one, is known only while it is connected. */

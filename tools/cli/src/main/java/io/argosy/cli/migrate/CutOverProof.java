@@ -70,7 +70,7 @@ record CutOverProof(Migration migration, CutOverRecord record, Map<Map.Entry<Ori
 
     /** A consumer that has a backlog never waits for messages, and one without heartbeats is never listed. */
     void requireNoProgressSince(SourceOffsets earlier) {
-        SourceOffsets now = SourceOffsets.read(migration.source(), Set.copyOf(record.topics())::contains);
+        SourceOffsets now = SourceOffsets.readWithDeadLetters(migration.source(), record.topics());
         for (String group : record.groups()) {
             now.of(group)
                     .forEach((origin, offset) -> CommandFailure.rejectIfPresent(

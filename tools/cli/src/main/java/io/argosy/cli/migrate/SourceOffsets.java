@@ -3,7 +3,10 @@ package io.argosy.cli.migrate;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceCluster;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -12,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** RocketMQ's consumer offsets in the topics of applications, by consumer group and queue. */
+/** RocketMQ's consumer offsets in some topics, by consumer group and queue. */
 record SourceOffsets(Map<String, Map<Origin, Long>> byGroup) {
 
     static SourceOffsets read(SourceCluster source, Predicate<String> isTopic) {
@@ -26,6 +29,23 @@ record SourceOffsets(Map<String, Map<Origin, Long>> byGroup) {
             }
         });
         return new SourceOffsets(new TreeMap<>(byGroup));
+    }
+
+    /** Reads the offsets in the topics, and those in all dead-letter queues. */
+    static SourceOffsets readWithDeadLetters(SourceCluster source, Collection<String> topics) {
+        Set<String> names = Set.copyOf(topics);
+        return read(source, topic -> names.contains(topic) || ResourceNames.isDlqTopic(topic));
+    }
+
+    /** Returns the consumer groups that have an offset in each topic, on any broker. */
+    Map<String, Set<String>> groupsByTopic() {
+        Map<String, Set<String>> groups = new HashMap<>();
+        for (String group : byGroup.keySet()) {
+            topicsOf(group)
+                    .forEach(topic ->
+                            groups.computeIfAbsent(topic, _ -> new HashSet<>()).add(group));
+        }
+        return groups;
     }
 
     Map<Origin, Long> of(String group) {

@@ -59,6 +59,48 @@ final class CutOverConsumersTest extends MigrationFixture {
     }
 
     @Test
+    void readerOfDeadLettersBehindAProxyStopsTheCutOverBeforeTheSeal() {
+        String reader = topic + "-repair";
+        String deadLetters = SystemTopics.deadLetterTopic(group);
+        a().commit(reader, deadLetters, 0, 1);
+        followAReadTopic();
+        var cutOver = new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO);
+
+        assertThatThrownBy(() -> cutOver.run(List.of(topic), Set.of(), _ -> a().commit(reader, deadLetters, 0, 2)))
+                .hasMessageContaining("consumer group " + reader + " is still reading");
+        a().waitingPops.add(Map.entry(reader, new SourceQueue(deadLetters, -1)));
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("consumer group " + reader, "gRPC or POP");
+        assertThat(a().writeCount).hasValue(0);
+    }
+
+    @Test
+    void brokerGroupThatHasTheNameOfItsSecondBrokerIsAWarningForBroadcastingConsumers() {
+        source = new InMemoryRocketMq(site.clock(), "a", "g1");
+        mapping = mappingOf("a,g1=g1");
+        a().create(topic, 1);
+        source.broker("g1").create(topic, 1);
+
+        follow();
+        assertThat(notes).anyMatch(note -> note.contains("broadcasting consumers of topic " + topic));
+        notes.clear();
+        cutOver();
+        assertThat(notes).anyMatch(note -> note.contains("broadcasting consumers of topic " + topic));
+    }
+
+    @Test
+    void readerOfDeadLettersCountsOnABrokerWhereItHasNoOffset() {
+        String reader = topic + "-repair";
+        String deadLetters = SystemTopics.deadLetterTopic(group);
+        a().commit(reader, deadLetters, 0, 1);
+        a().commit("ignored", deadLetters, 0, 1);
+        followAReadTopic();
+
+        cutOver("ignored");
+
+        assertThat(b().deadLetterReaders).containsEntry(deadLetters, Set.of(reader));
+    }
+
+    @Test
     void readerOfDeadLettersThatStartsAtTheLatestMessageGetsTheImportedOnes() {
         String reader = topic + "-repair";
         String deadLetters = SystemTopics.deadLetterTopic(group);

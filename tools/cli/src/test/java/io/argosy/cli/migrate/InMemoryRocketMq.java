@@ -106,6 +106,9 @@ final class InMemoryRocketMq implements SourceCluster {
         final AtomicInteger writeCount = new AtomicInteger();
         final AtomicInteger masterEpoch = new AtomicInteger();
 
+        /** The argument of the last checkpoint. */
+        volatile Map<String, Set<String>> deadLetterReaders = Map.of();
+
         private final String name;
         private final Map<SourceQueue, Queue> queues = new ConcurrentHashMap<>();
         private final Map<Map.Entry<String, SourceQueue>, Long> offsets = new ConcurrentHashMap<>();
@@ -326,7 +329,8 @@ final class InMemoryRocketMq implements SourceCluster {
         }
 
         @Override
-        public String checkpoint() {
+        public String checkpoint(Map<String, Set<String>> readers) {
+            deadLetterReaders = readers;
             boolean isSealed = topics.values().stream().anyMatch(SourceTopic::isSealed);
             beforeRequest.accept(isSealed ? "checkpoint" : "checkpointBeforeSeal");
             return "checkpoint of " + name;

@@ -12,9 +12,11 @@ final class GroupTopics {
     record Owner(PendingItem.Kind kind, String group, String topic) {}
 
     private final Map<String, Owner> owners = new HashMap<>();
+    private final Set<String> groups;
 
     /** @param brokerGroups all consumer groups of the broker, whose retry topics can be named like a POP retry topic */
     GroupTopics(Set<String> topics, Set<String> groups, Set<String> brokerGroups) {
+        this.groups = groups;
         for (String group : groups) {
             for (String topic : topics) {
                 SystemTopics.popRetryTopics(group, topic)
@@ -29,7 +31,30 @@ final class GroupTopics {
     }
 
     Optional<Owner> ownerOf(String topic) {
-        return Optional.ofNullable(owners.get(topic));
+        return Optional.ofNullable(owners.get(topic)).or(() -> ownerOfDeadLetterRetries(topic));
+    }
+
+    /** Parses the name, because each consumer group can read the dead letters of each other one. */
+    private Optional<Owner> ownerOfDeadLetterRetries(String name) {
+        int start = name.indexOf(SystemTopics.DEAD_LETTER_PREFIX, SystemTopics.RETRY_PREFIX.length() + 1);
+        if (start < 0) {
+            return Optional.empty();
+        }
+        String reader = name.substring(SystemTopics.RETRY_PREFIX.length(), start - 1);
+        String deadLetters = name.substring(start);
+        if (!groups.contains(reader)
+                || groupOfDeadLetters(deadLetters).isEmpty()
+                || !SystemTopics.popRetryTopics(reader, deadLetters).contains(name)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Owner(PendingItem.Kind.POP_RETRY, reader, deadLetters));
+    }
+
+    /** Returns empty unless the topic is the dead-letter queue of one of the consumer groups. */
+    Optional<String> groupOfDeadLetters(String topic) {
+        return Optional.ofNullable(owners.get(topic))
+                .filter(owner -> owner.kind() == PendingItem.Kind.DEAD_LETTER)
+                .map(Owner::group);
     }
 
     /** Returns the topic itself, unless it is a POP retry topic. */

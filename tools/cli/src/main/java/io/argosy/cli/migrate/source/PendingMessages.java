@@ -3,6 +3,7 @@ package io.argosy.cli.migrate.source;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
@@ -51,8 +52,16 @@ public interface PendingMessages {
     /**
      * Returns the positions from which a scan starts, as one line. It includes the end offsets and consumer offsets of
      * the retry and dead-letter queues. Afterwards, end offsets include every message that was stored before the call.
+     *
+     * @param readers by dead-letter queue, the consumer groups that read it on any broker. One without an offset in a
+     *     queue of this broker has read nothing there.
      */
-    String checkpoint();
+    String checkpoint(Map<String, Set<String>> readers);
+
+    /** Returns the positions if the readers of dead letters are only those with offsets in each queue. */
+    default String checkpoint() {
+        return checkpoint(Map.of());
+    }
 
     /**
      * Finds the messages that were pending at the checkpoint, and are not below the recorded ends. The same arguments

@@ -9,6 +9,7 @@ import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -90,13 +91,29 @@ final class PendingScan implements PendingMessages.Scan {
             }
         });
         scan.addUnacknowledged(receipts);
-        scan.items.addAll(scan.deliveries.removeUndelivered());
+        // Several readers can hold the same dead letter.
+        Set<PendingItem> deadLetters = new HashSet<>();
+        scan.deliveries.removeUndelivered().stream()
+                .filter(item -> item.kind() != Kind.DEAD_LETTER || deadLetters.add(item))
+                .forEach(scan.items::add);
         scan.items.sort(PendingItem.ORDER);
         return scan;
     }
 
     private void addUnread(GroupTopics.Owner owner, SourceQueue queue, StoredRemotingMessage record) {
-        items.add(new PendingItem(
+        // A dead letter that its reader is going to retry returns to its dead-letter queue.
+        items.add(groupTopics
+                .groupOfDeadLetters(owner.topic())
+                .map(group -> deadLetterItem(group, queue, record))
+                .orElseGet(() -> unreadItem(owner, queue, record)));
+    }
+
+    private PendingItem deadLetterItem(String group, SourceQueue queue, StoredRemotingMessage record) {
+        return unreadItem(new GroupTopics.Owner(Kind.DEAD_LETTER, group, ""), queue, record);
+    }
+
+    private PendingItem unreadItem(GroupTopics.Owner owner, SourceQueue queue, StoredRemotingMessage record) {
+        return new PendingItem(
                 owner.kind(),
                 record.storeMillis(),
                 owner.topic().isEmpty() ? originOf(record.properties()) : owner.topic(),
@@ -106,7 +123,7 @@ final class PendingScan implements PendingMessages.Scan {
                 MessageIdentity.hash(queue.topic() + '/' + queue.id()),
                 queue,
                 record.queueOffset(),
-                uncompressedSizeOf(record)));
+                uncompressedSizeOf(record));
     }
 
     private static int uncompressedSizeOf(StoredRemotingMessage record) {
@@ -229,9 +246,10 @@ final class PendingScan implements PendingMessages.Scan {
 
     private void addUnacknowledged(PopReceipts receipts) {
         receipts.unacknowledged().forEach((queue, all) -> {
-            boolean isRetry = !topics.contains(queue.topic());
+            boolean isGroupTopic = !topics.contains(queue.topic());
             String topic = shared(groupTopics.originOf(queue.topic()));
-            if (!topics.contains(topic)) {
+            Optional<String> deadLetterGroup = groupTopics.groupOfDeadLetters(topic);
+            if (!topics.contains(topic) && deadLetterGroup.isEmpty()) {
                 return;
             }
             for (int first = 0; first < all.size(); first += POP_LOAD_COUNT) {
@@ -243,41 +261,45 @@ final class PendingScan implements PendingMessages.Scan {
                                 this::reportUnlessDeleted);
                 for (PopReceipts.Receipt receipt : batch) {
                     StoredRemotingMessage record = records.get(receipt.offset());
-                    // A retry at or above the consumer offset is an item already.
-                    if (record != null
-                            && (!isRetry
-                                    || receipt.offset()
-                                            < checkpoint.range(queue).start())) {
-                        addUnacknowledged(topic, queue, isRetry, receipt, record);
+                    if (record == null) {
+                        continue;
+                    }
+                    // A retry or a dead letter at or above the consumer offset is an item already.
+                    boolean isItem = isGroupTopic
+                            && receipt.offset() >= checkpoint.range(queue).start();
+                    var retries = new SourceQueue(
+                            SystemTopics.popRetryTopics(receipt.group(), topic).get(1), 0);
+                    long identity = deliveries.identityIn(retries, record, record.properties());
+                    if (isItem) {
+                        deliveries.tolerate(identity);
+                    } else {
+                        PendingItem item = deadLetterGroup
+                                .map(group -> deadLetterItem(group, queue, record))
+                                .orElseGet(() -> unacknowledgedItem(topic, queue, isGroupTopic, receipt, record));
+                        deliveries.expect(retries, identity, receipt.dueMillis(), item);
                     }
                 }
             }
         });
     }
 
-    private void addUnacknowledged(
+    private PendingItem unacknowledgedItem(
             String topic,
             SourceQueue queue,
             boolean isRetry,
             PopReceipts.Receipt receipt,
             StoredRemotingMessage record) {
-        SourceQueue retries = new SourceQueue(
-                SystemTopics.popRetryTopics(receipt.group(), topic).get(1), 0);
-        deliveries.expect(
-                retries,
-                deliveries.identityIn(retries, record, record.properties()),
+        return new PendingItem(
+                isRetry ? Kind.POP_RETRY : Kind.POP_UNACKNOWLEDGED,
                 receipt.dueMillis(),
-                new PendingItem(
-                        isRetry ? Kind.POP_RETRY : Kind.POP_UNACKNOWLEDGED,
-                        receipt.dueMillis(),
-                        topic,
-                        isRetry ? -1 : queue.id(),
-                        shared(receipt.group()),
-                        receipt.offset(),
-                        MessageIdentity.hash(queue.topic() + '/' + queue.id() + '@' + receipt.group()),
-                        queue,
-                        receipt.offset(),
-                        uncompressedSizeOf(record)));
+                topic,
+                isRetry ? -1 : queue.id(),
+                shared(receipt.group()),
+                receipt.offset(),
+                MessageIdentity.hash(queue.topic() + '/' + queue.id() + '@' + receipt.group()),
+                queue,
+                receipt.offset(),
+                uncompressedSizeOf(record));
     }
 
     @Override

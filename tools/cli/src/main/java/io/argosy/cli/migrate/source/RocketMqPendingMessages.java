@@ -75,9 +75,9 @@ final class RocketMqPendingMessages implements PendingMessages {
     }
 
     @Override
-    public String checkpoint() {
+    public String checkpoint(Map<String, Set<String>> readers) {
         return broker.channel()
-                .onOneMaster("read the positions of pending messages", this::readCheckpoint)
+                .onOneMaster("read the positions of pending messages", () -> readCheckpoint(readers))
                 .encode();
     }
 
@@ -85,7 +85,7 @@ final class RocketMqPendingMessages implements PendingMessages {
      * Reads each position before the ends of the queues that it feeds. A message that RocketMQ moves meanwhile is then
      * seen twice, which a scan recognizes, and is never missed.
      */
-    private PendingCheckpoint readCheckpoint() {
+    private PendingCheckpoint readCheckpoint(Map<String, Set<String>> readers) {
         Map<String, String> settings = broker.settings();
         Map<SourceQueue, Long> starts = new TreeMap<>();
 
@@ -109,7 +109,7 @@ final class RocketMqPendingMessages implements PendingMessages {
             starts.put(SystemTopics.TIMERS, timers.getLong(TIMER_QUEUE_OFFSET));
         }
 
-        addConsumedQueues(starts);
+        addConsumedQueues(starts, readers);
         broker.awaitIndexing();
         List<SourceQueue> queues = List.copyOf(starts.keySet());
         List<Bounds> bounds = broker.reader().bounds(queues);
@@ -125,7 +125,7 @@ final class RocketMqPendingMessages implements PendingMessages {
     }
 
     /** Adds the queues whose position is a consumer offset: those of the groups, and POP's revive queues. */
-    private void addConsumedQueues(Map<SourceQueue, Long> starts) {
+    private void addConsumedQueues(Map<SourceQueue, Long> starts, Map<String, Set<String>> readers) {
         List<ConsumerOffset> offsets = broker.offsetsOf(
                 group -> group.equals(SystemTopics.REVIVE_GROUP) || !SystemTopics.isSystemGroup(group));
         Map<String, SourceConsumerGroup> brokerGroups = broker.consumerGroups();
@@ -133,6 +133,7 @@ final class RocketMqPendingMessages implements PendingMessages {
         String revive = SystemTopics.REVIVE_PREFIX + broker.cluster();
 
         Map<SourceQueue, Long> committed = new TreeMap<>();
+        Map<SourceQueue, Set<String>> committers = new TreeMap<>();
         for (ConsumerOffset offset : offsets) {
             String topic = offset.queue().topic();
             if (topic.equals(revive) && offset.group().equals(SystemTopics.REVIVE_GROUP)) {
@@ -144,8 +145,14 @@ final class RocketMqPendingMessages implements PendingMessages {
                             || owner.group().equals(offset.group()))
                     .isPresent()) {
                 committed.merge(offset.queue(), offset.offset(), Math::min);
+                committers.computeIfAbsent(offset.queue(), _ -> new TreeSet<>()).add(offset.group());
             }
         }
+        committers.forEach((queue, found) -> {
+            if (!found.containsAll(readers.getOrDefault(queue.topic(), Set.of()))) {
+                committed.put(queue, 0L);
+            }
+        });
         for (SourceTopic topic : broker.topics().values()) {
             if (topic.name().equals(revive) || groupTopics.ownerOf(topic.name()).isPresent()) {
                 // A sealed retry topic no longer shows its queue count.

@@ -235,6 +235,44 @@ final class PendingMessagesTest {
         assertThat(scanAgain().unexpectedArrivals()).isEmpty();
     }
 
+    @Test
+    void deadLetterIsPendingOnceUntilItsPopReadersHaveAcknowledgedIt() {
+        var deadLetters = new SourceQueue("%DLQ%workers", 0);
+        var readerRetries = new SourceQueue("%RETRY%repair_%DLQ%workers", 0);
+        List.of("acknowledged", "revived", "held", "unread")
+                .forEach(body -> store(deadLetters, body, 1, "RETRY_TOPIC=jobs"));
+        rocketMq.commitOffset("repair", deadLetters, 4);
+        rocketMq.commitOffset("audit", deadLetters, 3);
+        String delivery = "{\"t\":\"%DLQ%workers\",\"q\":0,\"pt\":300000,\"it\":5000,";
+        store(REVIVE, delivery + "\"c\":\"repair\",\"so\":0,\"n\":4,\"bm\":1}", 1, "TAGS=ck");
+        store(REVIVE, delivery + "\"c\":\"audit\",\"so\":2,\"n\":1}", 1, "TAGS=ck");
+        store(readerRetries, "revived", 307_000, "RETRY_TOPIC=jobs");
+        PendingMessages withReaders = broker.pending(Set.of("jobs"), Set.of("workers", "repair", "audit"));
+        String position = withReaders.checkpoint();
+
+        assertThat(describe(withReaders.scan(position, Map.of())))
+                .containsExactly(
+                        "DEAD_LETTER jobs -1 workers held",
+                        "DEAD_LETTER jobs -1 workers unread",
+                        "DEAD_LETTER jobs -1 workers revived");
+
+        List.of("held", "held", "unread").forEach(body -> store(readerRetries, body, 308_000, "RETRY_TOPIC=jobs"));
+        assertThat(withReaders.scan(position, Map.of()).unexpectedArrivals()).isEmpty();
+    }
+
+    @Test
+    void readerWithoutAnOffsetHasReadNoDeadLetter() {
+        var deadLetters = new SourceQueue("%DLQ%workers", 0);
+        store(deadLetters, "dead", 1, "RETRY_TOPIC=jobs");
+        rocketMq.commitOffset("audit", deadLetters, 1);
+
+        String read = pending.checkpoint(Map.of(deadLetters.topic(), Set.of("audit")));
+        String unread = pending.checkpoint(Map.of(deadLetters.topic(), Set.of("audit", "repair")));
+
+        assertThat(describe(pending.scan(read, Map.of()))).isEmpty();
+        assertThat(describe(pending.scan(unread, Map.of()))).containsExactly("DEAD_LETTER jobs -1 workers dead");
+    }
+
     /** A POP retry topic is not sealed, and RocketMQ can create and fill it between any two requests of a cut-over. */
     @Test
     void popMessageIsPendingOnceWheneverItIsRevived() throws IOException {
