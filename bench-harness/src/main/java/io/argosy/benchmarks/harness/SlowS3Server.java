@@ -175,7 +175,7 @@ final class SlowS3Server implements AutoCloseable {
         }
     }
 
-    /** Responds with one page, whatever its size. The keys of a backup need no escaping in XML. */
+    /** Responds with one page that lists all keys. The keys of a backup need no escaping in XML. */
     private void list(HttpExchange exchange) throws IOException {
         Map<String, String> query = new HashMap<>();
         for (String parameter : exchange.getRequestURI().getRawQuery().split("&", -1)) {

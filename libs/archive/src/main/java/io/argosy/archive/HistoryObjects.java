@@ -121,6 +121,7 @@ public final class HistoryObjects {
             download.continueFrom(keyOf(name));
         } catch (DamagedObjectException damage) {
             DamagedObjectException reported = damage;
+            Optional<MissingKeyException> missingKey = Optional.empty();
             // List twice, because the copy under an old key is deleted when the one under the newest key exists.
             for (int attempt = 0; attempt < 2; attempt++) {
                 for (ObjectStore.ListedObject copy :
@@ -134,8 +135,14 @@ public final class HistoryObjects {
                         }
                     } catch (DamagedObjectException e) {
                         reported = e;
+                    } catch (MissingKeyException e) {
+                        // A superseded copy can outlast its key.
+                        missingKey = Optional.of(e);
                     }
                 }
+            }
+            if (missingKey.isPresent()) {
+                throw missingKey.get();
             }
             throw reported;
         }

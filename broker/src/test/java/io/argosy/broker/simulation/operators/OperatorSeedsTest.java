@@ -127,6 +127,11 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void copyUnderARemovedKeyDoesNotHideAReadableOne() {
+        assertThat(runWithoutViolation(37_702_001).outcomes()).contains(Outcome.OLD_KEY_REMOVED);
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
