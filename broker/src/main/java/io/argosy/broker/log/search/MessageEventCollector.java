@@ -18,7 +18,6 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
-import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
@@ -54,9 +53,6 @@ final class MessageEventCollector {
 
     private static final Set<EventType> ENQUEUE_EVENTS =
             EnumSet.of(EventType.STORED, EventType.CAME_DUE, EventType.COMMITTED);
-
-    private static final Set<String> IMPORT_REASONS =
-            Set.of(ImportedContent.DEAD_LETTER_REASON, ImportedContent.UNACKNOWLEDGED_REASON);
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
@@ -295,10 +291,12 @@ final class MessageEventCollector {
         }
     }
 
-    /** A migration stores dead letters as pending messages that are due at once, although they have no delay. */
+    /** A migration stores dead letters as pending messages that are due at once. Unlike others, they have no origin offset. */
     private boolean isImportedDeadLetter(MessageLogOccurrence occurrence) {
         return ResourceNames.isDlqTopic(topicOf(occurrence))
-                && IMPORT_REASONS.contains(property(occurrence.bytes(), DeadLetterProperties.REASON));
+                && !property(occurrence.bytes(), DeadLetterProperties.REASON).isEmpty()
+                && property(occurrence.bytes(), DeadLetterProperties.ORIGIN_OFFSET)
+                        .isEmpty();
     }
 
     private String topicOf(MessageLogOccurrence occurrence) {
