@@ -39,19 +39,17 @@ record CopyLayout(
                         + "', or copy the topic to another broker group with --map");
     }
 
-    /** Returns a warning if a broker group has the name of one of the topic's brokers, but begins with the queues of another. */
-    Optional<String> broadcastWarning() {
+    /** Returns a sentence with the remedy if a broker group has the name of one of the topic's brokers, but begins with the queues of another. */
+    Optional<String> broadcastProblem() {
         List<String> brokers = segments().stream().map(Segment::broker).toList();
         return parts.stream()
                 .filter(part -> brokers.contains(part.brokerGroup())
                         && !part.segments().getFirst().broker().equals(part.brokerGroup()))
                 .findFirst()
-                .map(part ->
-                        "warning: broadcasting consumers of topic " + topic + " would apply their offsets for broker "
-                                + part.brokerGroup() + " to the queues of broker "
-                                + part.segments().getFirst().broker()
-                                + ", and could skip messages. Delete their local offset files before you switch them, or copy the"
-                                + " topic to a broker group of another name with --map");
+                .map(part -> "broadcasting consumers of topic " + topic + " would apply their offsets for broker "
+                        + part.brokerGroup() + " to the queues of broker "
+                        + part.segments().getFirst().broker()
+                        + ", and could skip messages; copy the topic to a broker group of another name with --map");
     }
 
     List<Segment> segments() {

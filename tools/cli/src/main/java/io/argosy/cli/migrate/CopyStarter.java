@@ -36,7 +36,7 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                         /* abandoned= */ false,
                         partsOf(topic, source.segmentsOf(topic), brokerGroups, existing)));
         CommandFailure.rejectIfPresent(layout.drainProblem(draining));
-        layout.broadcastWarning().ifPresent(migration.notes());
+        CommandFailure.rejectIfPresent(layout.broadcastProblem());
         CreateTopicRequest definition = source.definitionOf(
                 topic, layout.parts(), existing.stream().findFirst().map(TargetTopic::info));
         existing.forEach(part -> CommandFailure.rejectIfPresent(problemOf(part, layout)

@@ -197,7 +197,6 @@ record CutOverPlanner(Migration migration) {
             proof.requireUnreadMessagesSafe(queue, offsets, source.end());
         });
         proof.requireRoom(copies);
-        copies.forEach(copy -> copy.layout().broadcastWarning().ifPresent(migration.notes()));
         copies.forEach(copy -> proof.warnOfDeletionWithoutOffsets(copy, offsets));
         return new Plan(stored, copies, offsets, ignoredGroups, remaining, proof);
     }

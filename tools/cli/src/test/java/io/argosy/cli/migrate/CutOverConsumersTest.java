@@ -74,17 +74,13 @@ final class CutOverConsumersTest extends MigrationFixture {
     }
 
     @Test
-    void brokerGroupThatHasTheNameOfItsSecondBrokerIsAWarningForBroadcastingConsumers() {
+    void brokerGroupThatHasTheNameOfItsSecondBrokerIsRejected() {
         source = new InMemoryRocketMq(site.clock(), "a", "g1");
         mapping = mappingOf("a,g1=g1");
         a().create(topic, 1);
         source.broker("g1").create(topic, 1);
 
-        follow();
-        assertThat(notes).anyMatch(note -> note.contains("broadcasting consumers of topic " + topic));
-        notes.clear();
-        cutOver();
-        assertThat(notes).anyMatch(note -> note.contains("broadcasting consumers of topic " + topic));
+        assertThatThrownBy(this::follow).hasMessageContainingAll("broadcasting consumers of topic " + topic, "--map");
     }
 
     @Test
