@@ -193,6 +193,26 @@ final class StaleRouteTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"PARTITION_KEY", "ORDERED", "ORDERED_IN_BATCHES"})
+    void sendThatExpiresBehindARejectedOneNamesTheRejection(SendPath path) {
+        connectProducer(path);
+        producer = client.producer().deliveryTimeout(Duration.ofMillis(3200)).build();
+        time.await(send(path, 0));
+        oldGroup.deleteTopics();
+
+        List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            sends.add(send(path, i));
+            time.advance(Duration.ofMillis(20));
+        }
+        time.advance(Duration.ofSeconds(6));
+
+        assertThat(sends)
+                .allSatisfy(
+                        send -> assertThatThrownBy(() -> send.getNow(null)).hasMessageContaining("TOPIC_NOT_FOUND"));
+    }
+
     @Test
     void consumersAreReroutedWhenTheTopicMoves() {
         List<QueueRef> pushed = new ArrayList<>();

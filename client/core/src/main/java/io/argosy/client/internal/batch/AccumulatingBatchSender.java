@@ -505,6 +505,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * meanwhile, which keeps the order.
      */
     private void reroute(Request request, SendBatch batch, CallFailure failure) {
+        recordFailedAttempt(failure);
         // The queue may be gone because the topic was replaced by a restored topic with fewer queues. If the batch may
         // go to any queue, try queue 0, which always exists.
         if (batch.allowsAnyQueue

@@ -474,6 +474,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             send.sent = send.maybeStored;
         }
         if ((nothingHappened || request.failoverQueue.isPresent()) && retryDeadlineNanos(send, now) - now > 0) {
+            recordFailedAttempt(failure);
             send.maybeStored |= !nothingHappened;
             request.sendsToRetry.add(send);
         } else {
@@ -483,6 +484,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     private void rerouteOrFail(Request request, OrderedMessage send, ArgosyException failure) {
         if (failure instanceof Refused && failure.code() == Code.TOPIC_NOT_FOUND_VALUE && !send.maybeStored) {
+            recordFailedAttempt(failure);
             request.misroutedSends.put(send, failure);
         } else {
             request.finishSend(send, () -> send.completeWithFailure(producerCallbacks, failure));

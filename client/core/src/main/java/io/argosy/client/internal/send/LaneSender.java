@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The base class of the components that turn a producer's messages into requests. A sender queues messages in lanes,
@@ -45,6 +46,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected boolean closed;
     /** The time at which the queued messages were last checked against their delivery timeouts. */
     protected long lastExpiryCheckNanos;
+
+    private record FailedAttempt(String reason, long atNanos) {}
+
+    private volatile @Nullable FailedAttempt lastFailedAttempt;
 
     private CompletableFuture<Void> lastFlush = CompletableFuture.completedFuture(null);
     private Runnable stopExpiryCheck = () -> {};
@@ -168,8 +173,20 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
                 new CallFailure(
                         CallFailure.Kind.BUSY,
                         0,
-                        "the message waited for its turn for nine tenths of its delivery timeout: the cluster cannot be"
-                                + " reached or is too slow"));
+                        "the message waited for its turn for nine tenths of its delivery timeout: " + reasonForWait()));
+    }
+
+    /** Remembers why messages are being retried, for the error of those that expire while they wait. */
+    protected final void recordFailedAttempt(RuntimeException failure) {
+        lastFailedAttempt = new FailedAttempt(String.valueOf(failure.getMessage()), link.nanoTime());
+    }
+
+    private String reasonForWait() {
+        FailedAttempt last = lastFailedAttempt;
+        if (last == null || link.nanoTime() - last.atNanos > deliveryTimeoutNanos) {
+            return "the cluster cannot be reached or is too slow";
+        }
+        return "earlier requests were retried; last: " + last.reason;
     }
 
     /** Sends all accepted messages without lingering. The future completes when each has succeeded or failed. */
