@@ -46,12 +46,11 @@ record StartOffsetPlanner(QueueIndex queues) {
         }
     }
 
-    /** Returns the start offsets that must rise for a topic's size limit and, if requested, its retention period. */
-    List<StartOffset> planExpiry(TopicBacklog backlog, boolean byAge, long nowMillis) {
-        return planExpiry(backlog, byAge, nowMillis, Optional.empty());
-    }
-
-    /** @param offloaded empty to delete only whole offloaded extents */
+    /**
+     * Returns the start offsets that must rise for a topic's size limit and, if requested, its retention period.
+     *
+     * @param offloaded empty to delete only whole offloaded extents
+     */
     List<StartOffset> planExpiry(
             TopicBacklog backlog, boolean byAge, long nowMillis, Optional<OffloadedExpiry> offloaded) {
         TopicView topic = backlog.topic();

@@ -26,13 +26,13 @@ public sealed interface TopicPlan {
      * The steps run in order. This broker group then creates, alters, restores or deletes its own copy.
      *
      * @param settings the settings that a creation or an alteration stores
-     * @param readers present if a creation adds a copy beside others, whose consumer groups must read it from its first message
      */
-    record Accepted(
-            List<Step> steps, TopicSettings settings, Optional<String> warning, Optional<List<Subscriber>> readers)
-            implements TopicPlan {}
+    record Accepted(List<Step> steps, TopicSettings settings, Optional<String> warning) implements TopicPlan {}
 
-    /** A change of the partition map or of other broker groups. */
+    /** The only step of a creation beside other copies, whose consumer groups must read the new one from its first message. */
+    record InheritReaders(List<Subscriber> readers) implements Step {}
+
+    /** A change of the partition map, of consumer groups or of other broker groups. */
     sealed interface Step {
         /** Returns what a dry run prints; empty if the step changes nothing that users know. */
         default Optional<String> description() {

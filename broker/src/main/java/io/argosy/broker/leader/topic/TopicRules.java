@@ -188,7 +188,7 @@ public final class TopicRules {
             requireValid(settings, Optional.empty());
         }
         requireCapacity(settings, 0, 0);
-        return new Accepted(List.of(), settings, warning, Optional.of(readersOfOtherCopies()));
+        return new Accepted(List.of(new TopicPlan.InheritReaders(readersOfOtherCopies())), settings, warning);
     }
 
     /** An import sets its own offsets, and each broker group reads its own retry and dead-letter topics. */
@@ -393,6 +393,6 @@ public final class TopicRules {
     }
 
     private Accepted accept(TopicSettings settings, Optional<String> warning) {
-        return new Accepted(List.copyOf(steps), settings, warning, Optional.empty());
+        return new Accepted(List.copyOf(steps), settings, warning);
     }
 }

@@ -214,10 +214,8 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
                 return deleteParts(part.get(), untilMillis, true, call);
             }
             // If this fails, the restore finds the name taken.
-            var ended = new CompletableFuture<Void>();
-            var command = new DeleteTopic(clock.millis(), name, untilMillis);
-            broker.leader().proposer().propose(command, outcome -> ended.complete(null));
-            return ended;
+            return TopicChangeRun.of(broker, clock, call, TopicChangeRun.Mode.REAL)
+                    .tryCommand(new DeleteTopic(clock.millis(), name, untilMillis));
         });
     }
 

@@ -5,6 +5,7 @@ import io.argosy.broker.leader.cluster.TopicCopy;
 import io.argosy.broker.leader.quota.CreationQuotaForecast;
 import io.argosy.broker.leader.topic.TopicChange;
 import io.argosy.broker.leader.topic.TopicPlan.Accepted;
+import io.argosy.broker.leader.topic.TopicPlan.InheritReaders;
 import io.argosy.broker.protocol.admin.TopicChangeRun.Mode;
 import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -58,8 +59,8 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             if (groups.size() <= 1 && call.rejectIfOverQuota(Resource.TOPIC, name)) {
                 return;
             }
-            if (plan.readers().isPresent()) {
-                addCopy(name, plan, call);
+            if (!plan.steps().isEmpty() && plan.steps().getFirst() instanceof InheritReaders(var readers)) {
+                addCopy(name, readers, plan, call);
                 return;
             }
             CreateTopic command = creationOf(request, plan, call);
@@ -67,15 +68,15 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 new PartitionMapHandler(broker, clock).create(command, groups, call);
             } else if (!call.rejectIfPreconditionFails(reserveQueuesOfNewTopic(name, plan, call))) {
                 call.proposeAndContinue(
-                        command, TopicCommandOutcome.class, outcome -> completeCreation(outcome, plan, call));
+                        command, TopicCommandOutcome.class, outcome -> pinIfPlanned(outcome, plan, call));
             }
         });
     }
 
     /** The request does not show that the copy gets a reserve or consumer groups, so their checks follow the plan. */
-    private void addCopy(String name, Accepted plan, AdminCall<CreateTopicResponse> call) {
+    private void addCopy(String name, List<Subscriber> inherited, Accepted plan, AdminCall<CreateTopicResponse> call) {
         Map<String, Subscriber> readers = new TreeMap<>();
-        plan.readers().orElseThrow().forEach(reader -> readers.putIfAbsent(reader.group(), reader));
+        inherited.forEach(reader -> readers.putIfAbsent(reader.group(), reader));
         broker.leader().brokerGroups().stream()
                 .flatMap(cluster -> cluster.members().nameServers().formerConsumerGroups(name).stream())
                 .forEach(group -> readers.putIfAbsent(group, new Subscriber(group, false, List.of())));
@@ -99,7 +100,7 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
     }
 
     /** Pins the new topic if the plan says so. The response shows whether that has succeeded. */
-    private CompletableFuture<CreateTopicResponse> completeCreation(
+    private CompletableFuture<CreateTopicResponse> pinIfPlanned(
             TopicCommandOutcome outcome, Accepted plan, AdminCall<?> call) {
         if (!(outcome instanceof TopicCommandOutcome.Created(TopicView created))
                 || !plan.settings().pinned().orElse(false)) {

@@ -38,7 +38,8 @@ class TraceRetentionTest extends HistoryFixture {
                 new TopicBacklogs(leader.state, Optional.empty(), group -> false, settings, leader.clock, () -> 0);
 
         assertThat(backlogs.measureAll())
-                .flatMap(backlog -> new StartOffsetPlanner(leader.queues).planExpiry(backlog, true, now()))
+                .flatMap(backlog ->
+                        new StartOffsetPlanner(leader.queues).planExpiry(backlog, true, now(), Optional.empty()))
                 .singleElement()
                 .satisfies(start -> {
                     assertThat(start.topicId()).isEqualTo(custom);
