@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.Recall;
+import io.argosy.broker.state.command.RecordPeerSettings;
 import io.argosy.broker.state.command.RecordPeerTopics;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
@@ -32,7 +35,9 @@ import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessTable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -42,6 +47,13 @@ import java.util.UUID;
  * lists its gaps, a recall, two imports from RocketMQ, and the leases of a share consumer.
  */
 final class GoldenLevel23Features {
+
+    private static final ByteString PEER_SETTINGS = ByteString.copyFrom(new ConfigureTopic(
+                    0,
+                    "ledger",
+                    TopicSettings.NONE.withRetention(Duration.ofDays(400)).withChangeTime(7),
+                    true)
+            .encode());
 
     /** {@link GoldenFeatures} stores it with the other cluster settings. */
     static final TokenIssuer ISSUER = GoldenLevel22Features.ISSUER.toBuilder()
@@ -116,6 +128,9 @@ final class GoldenLevel23Features {
         copyOffsets(writer, cluster);
         writer.commit(new RecordPeerTopics(GoldenWriter.now(), "g9", true, List.of("deleted", "steps")));
         writer.commit(new RecordPeerTopics(GoldenWriter.now(), "g9", false, List.of("deleted")));
+        writer.commit(new RecordPeerSettings(
+                GoldenWriter.now(), "g9", Map.of("ledger", PEER_SETTINGS, "deleted", PEER_SETTINGS)));
+        writer.commit(new RecordPeerSettings(GoldenWriter.now(), "g9", Map.of("deleted", ByteString.EMPTY)));
         int topicId = createTopicWithThreeMessages(writer, cluster, TOPIC);
         writer.commit(new CancelPendingMessage(
                 GoldenWriter.now(), CancelPendingMessage.NO_TICKET, topicId, Optional.of(RECALL), 0));
@@ -220,6 +235,7 @@ final class GoldenLevel23Features {
         assertThat(state.offsetCopies().offset(COPIED_HOST, GROUP, COPIED_PARTITION))
                 .contains(COPIED);
         assertThat(state.peerTopics().topicsOf("g9")).containsExactly("steps");
+        assertThat(state.peerSettings().settingsOf("g9")).isEqualTo(Map.of("ledger", PEER_SETTINGS));
         assertThat(state.pending().recalls().find(idOf(state, TOPIC), RECALL.dueMillis(), RECALL.id()))
                 .contains(RECALL);
         assertThat(settings.getTokenIssuersList()).contains(ISSUER);

@@ -58,7 +58,12 @@ final class FurtherCopiesTest extends GrowingCluster {
                 .mapToLong(Long::longValue)
                 .sum();
         assertThat(count).isPositive();
-        runOk("g1", "consume " + topic + " --group " + consumerGroup + " --idle 20s --count " + count);
+        // A broker learns the route of a new copy after the name server, and a consumer keeps its route for 30 seconds.
+        Run.of(
+                        "consume " + topic + " --group " + consumerGroup + " --idle 40s --count " + count,
+                        "--endpoints=" + nameServerAddress(),
+                        "--secret-file=" + secretFile)
+                .assertSucceeded();
     }
 
     @Test
@@ -145,6 +150,9 @@ final class FurtherCopiesTest extends GrowingCluster {
 
         createTopic("plain --retention 1m");
         sendTo("g1", "plain");
+        killUnobserved("g1");
+        start(1);
+        awaitAllLeaders();
         assertThat(createTopic("reborn").has("ttlMillis")).isFalse();
         createTopic("ledger --retention 1d");
         runOk("g1", "topic alter ledger --permission read");

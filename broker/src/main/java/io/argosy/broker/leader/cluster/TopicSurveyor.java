@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.cluster;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.cluster.Members.Member;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
@@ -72,9 +71,6 @@ public final class TopicSurveyor {
     private final BrokerGroupCluster.Dependencies broker;
     private final Map<Claim, TopicCopy> claims = new ConcurrentHashMap<>();
 
-    /** By member and topic, the encoded {@link ConfigureTopic} commands of {@link #rememberSettings}. */
-    private final Map<String, Map<String, ByteString>> lastSettings = new ConcurrentHashMap<>();
-
     TopicSurveyor(Members members, BrokerGroupCluster.Dependencies broker) {
         this.members = members;
         this.broker = broker;
@@ -94,11 +90,6 @@ public final class TopicSurveyor {
     /** Like {@link #survey}, but waits only briefly for a broker group that is already known not to respond. */
     public CompletableFuture<TopicCopies> surveyForSend(String topic, Optional<String> immovableHost) {
         return members.refresh().thenCompose(others -> survey(topic, others, immovableHost, /* isHurried= */ true));
-    }
-
-    /** Replaces the member's settings of the topics that this broker group lacks. A copy that is created during its outage needs them. */
-    public void rememberSettings(String member, Map<String, ByteString> commandsByTopic) {
-        lastSettings.put(member, commandsByTopic);
     }
 
     /**
@@ -124,7 +115,7 @@ public final class TopicSurveyor {
         return recall(topic, Optional.empty()).downHosts().stream()
                 .filter(host -> !members.view().hostsImmovable(host, topic))
                 .flatMap(host -> Stream.ofNullable(
-                        lastSettings.getOrDefault(host, Map.of()).get(topic)))
+                        broker.state().peerSettings().settingsOf(host).get(topic)))
                 .map(command -> TopicView.of(
                         topic,
                         0,

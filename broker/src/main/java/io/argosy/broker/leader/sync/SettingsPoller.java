@@ -47,7 +47,7 @@ public final class SettingsPoller {
                 members.nameServers()::possibleClusterSettingsSources,
                 this::isStartupWaitOver);
         this.users = new ClusterSettingsSync(broker, startupGate);
-        this.topics = new TopicAndGroupSettingsSync(broker, cluster.topicSurveyor());
+        this.topics = new TopicAndGroupSettingsSync(broker);
     }
 
     public SettingsSyncStartupGate startupGate() {

@@ -4,23 +4,29 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster.Dependencies;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsPage;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsQuery;
-import io.argosy.broker.leader.cluster.TopicSurveyor;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.RecordPeerSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Copies newer settings of topics and consumer groups from another broker group. Thread-safe. */
 public final class TopicAndGroupSettingsSync {
     private static final Logger log = LoggerFactory.getLogger(TopicAndGroupSettingsSync.class);
+
+    /** The settings of a topic take less than 4 KiB. */
+    private static final int TOPICS_PER_COMMAND = 200;
 
     /**
      * A complete copy of one replica's settings.
@@ -31,12 +37,10 @@ public final class TopicAndGroupSettingsSync {
     private record Copied(long revision, long topicsVersion) {}
 
     private final Dependencies broker;
-    private final TopicSurveyor surveyor;
     private final SettingsSynchronizer synchronizer;
     private final Map<String, Copied> copiedByAddress = new ConcurrentHashMap<>();
 
-    TopicAndGroupSettingsSync(Dependencies broker, TopicSurveyor surveyor) {
-        this.surveyor = surveyor;
+    TopicAndGroupSettingsSync(Dependencies broker) {
         this.broker = broker;
         this.synchronizer =
                 new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups());
@@ -80,11 +84,36 @@ public final class TopicAndGroupSettingsSync {
             return copyPages(address, first, ofOtherTopics).thenApply(applied -> {
                 if (applied) {
                     copiedByAddress.put(address, new Copied(first.revision(), topicsVersion));
-                    surveyor.rememberSettings(member, ofOtherTopics);
+                    recordSettings(member, address, ofOtherTopics);
                 }
                 return applied;
             });
         });
+    }
+
+    /**
+     * Makes the member's records equal to {@code current}. No copy waits for this, because a full log rejects the command, and the
+     * deletion that would free space waits for the copy.
+     */
+    private void recordSettings(String member, String address, Map<String, ByteString> current) {
+        if (!broker.state().features().isOn(Feature.PEER_TOPICS)) {
+            return;
+        }
+        Map<String, ByteString> recorded = broker.state().peerSettings().settingsOf(member);
+        Map<String, ByteString> changes = new HashMap<>(current);
+        changes.entrySet().removeAll(recorded.entrySet());
+        recorded.keySet().stream()
+                .filter(topic -> !current.containsKey(topic))
+                .forEach(topic -> changes.put(topic, ByteString.EMPTY));
+        changes.entrySet().stream()
+                .gather(Gatherers.windowFixed(TOPICS_PER_COMMAND))
+                .map(some -> some.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)))
+                .forEach(some -> broker.proposer()
+                        .propose(new RecordPeerSettings(broker.clock().millis(), member, some), outcome -> {
+                            if (!outcome.isDone()) {
+                                copiedByAddress.remove(address);
+                            }
+                        }));
     }
 
     private CompletableFuture<SettingsPage> request(String address, long knownRevision, String after) {
