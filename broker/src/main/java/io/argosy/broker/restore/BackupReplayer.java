@@ -20,6 +20,7 @@ import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
+import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.raft.Membership;
@@ -195,6 +196,17 @@ final class BackupReplayer implements Closeable {
         lock.lock();
         try {
             return LostMessages.describeByQueue(List.of(), files, openStore().state());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns those of the live files whose messages are all deleted. Waits for the current step. */
+    List<HistoryFile> filesWithoutRetainedMessages(List<HistoryFile> files) throws IOException {
+        lock.lock();
+        try {
+            HistoryUsage usage = openStore().state().queues().historyUsage();
+            return files.stream().filter(file -> usage.retainedBytes(file) == 0).toList();
         } finally {
             lock.unlock();
         }

@@ -232,6 +232,8 @@ record Promoter(
         }
         checked.lostOffloadedFiles()
                 .forEach(missing -> commands.add(new DropHistoryFile(nowMillis, missing.id(), true)));
+        checked.unneededOffloadedFiles()
+                .forEach(unneeded -> commands.add(new DropHistoryFile(nowMillis, unneeded.id(), false)));
         if (checked.newerUserSettings().isPresent()) {
             commands.addAll(commandsToInstallUsers(
                     checked.replayResult().userSettings(),

@@ -34,6 +34,7 @@ import io.argosy.raft.Membership;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -56,8 +57,8 @@ final class PromotionChecks {
 
     private static final Logger log = LoggerFactory.getLogger(PromotionChecks.class);
 
-    /** A promotion has one command for each file that a salvage drops, and must fit into one request. */
-    private static final int SALVAGED_FILES_MAX = 10_000;
+    /** A promotion has one command for each file that it drops, and must fit into one request. */
+    private static final int DROPPED_FILES_MAX = 10_000;
 
     /**
      * The report, and the checked values from which the promotion is built.
@@ -65,6 +66,7 @@ final class PromotionChecks {
      * @param backup empty if the backup is unreadable
      * @param newerUserSettings the users and permissions that replace the replayed ones
      * @param lostOffloadedFiles the files whose messages a salvage lets consumers skip
+     * @param unneededOffloadedFiles unreachable files without retained messages, which the new backup would report as damage
      * @param nowMillis the time on which the replicas agree
      */
     record Result(
@@ -74,6 +76,7 @@ final class PromotionChecks {
             Optional<BackupView> backup,
             Optional<ReplaceClusterSettings> newerUserSettings,
             List<HistoryFile> lostOffloadedFiles,
+            List<HistoryFile> unneededOffloadedFiles,
             long nowMillis) {}
 
     private final RestoringReplica.Dependencies dependencies;
@@ -94,6 +97,7 @@ final class PromotionChecks {
     private Optional<IOException> backupFailure = Optional.empty();
     private Optional<ReplaceClusterSettings> newerUserSettings = Optional.empty();
     private List<HistoryFile> lostOffloadedFiles = List.of();
+    private List<HistoryFile> unneededOffloadedFiles = List.of();
     private LogPosition logEnd;
 
     /** @param memberStates the responses of the other replicas that take part in this restore */
@@ -156,7 +160,14 @@ final class PromotionChecks {
         }
         restoreTime.ifPresent(check -> report.addChecks(check.setName("restore-time")));
         return new Result(
-                report.build(), replayResult, logEnd, backup, newerUserSettings, lostOffloadedFiles, nowMillis());
+                report.build(),
+                replayResult,
+                logEnd,
+                backup,
+                newerUserSettings,
+                lostOffloadedFiles,
+                unneededOffloadedFiles,
+                nowMillis());
     }
 
     private boolean hasReplayFailed() {
@@ -462,16 +473,22 @@ final class PromotionChecks {
 
     private PromotionCheck.Builder checkOffloadedFiles(ReplayedHistory history) throws IOException {
         UnreachableFiles unreachable = UnreachableFiles.find(history.manifest(), dependencies);
-        List<String> queues = unreachable.files().isEmpty()
-                ? List.of()
-                : inspector.replayer().describeMessagesIn(unreachable.files());
+        List<String> queues = List.of();
+        if (!unreachable.files().isEmpty()) {
+            queues = inspector.replayer().describeMessagesIn(unreachable.files());
+            // Retention drops any further ones.
+            unneededOffloadedFiles = inspector.replayer().filesWithoutRetainedMessages(unreachable.files()).stream()
+                    .limit(DROPPED_FILES_MAX)
+                    .toList();
+        }
         if (queues.isEmpty()) {
             return passedCheck("the store has all offloaded messages" + dependenceOnOrigin(history));
         }
         queues.forEach(queue -> log.warn("a promotion cannot serve the offloaded messages of {}", queue));
         boolean isLost = unreachable.storeProblems().isEmpty();
-        if (isLost && config.salvage() && unreachable.files().size() <= SALVAGED_FILES_MAX) {
-            lostOffloadedFiles = unreachable.files();
+        if (isLost && config.salvage() && unreachable.files().size() <= DROPPED_FILES_MAX) {
+            lostOffloadedFiles = new ArrayList<>(unreachable.files());
+            lostOffloadedFiles.removeAll(new HashSet<>(unneededOffloadedFiles));
         }
         return dataLossResult(
                 PromotionLoss.OFFLOADED_MESSAGES,

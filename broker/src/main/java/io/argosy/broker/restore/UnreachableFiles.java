@@ -1,6 +1,7 @@
 package io.argosy.broker.restore;
 
-import io.argosy.archive.HistoryObjects;
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveException;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
 import java.io.IOException;
@@ -8,14 +9,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The offloaded files that a promoted broker group could not read now, because neither {@code restore.from} nor {@code backup.url}
- * lists them.
+ * The offloaded files on which a promoted broker group could not rely, because neither {@code restore.from} nor {@code backup.url}
+ * lists an unexpired object for them.
  *
- * @param storeProblems why stores could not be listed. If there is none, the files are known to be lost
+ * @param storeProblems why a store may have some of the files nevertheless. If there is none, the files are known to be lost
  */
 record UnreachableFiles(List<HistoryFile> files, List<String> storeProblems) {
+
+    private static final Logger log = LoggerFactory.getLogger(UnreachableFiles.class);
 
     /** Blocks on the stores. */
     static UnreachableFiles find(HistoryManifest manifest, RestoringReplica.Dependencies dependencies) {
@@ -33,20 +39,39 @@ record UnreachableFiles(List<HistoryFile> files, List<String> storeProblems) {
             return this;
         }
         try {
-            HistoryObjects objects = store.open().history();
-            Set<String> stored = objects.namesUnderAnyKey();
-            var rest = new UnreachableFiles(
-                    files.stream()
-                            .filter(file -> !stored.contains(file.name().toString()))
-                            .toList(),
-                    storeProblems);
-            // A directory that is not mounted looks like one whose objects are deleted.
-            return mayBeEmpty || objects.hasTimelines()
+            Archive archive = store.open();
+            Set<String> stored = archive.history().namesUnderAnyKey();
+            UnreachableFiles unlisted = without(stored::contains);
+            if (!archive.history().hasTimelines()) {
+                // A directory that is not mounted looks like one whose objects are deleted.
+                return mayBeEmpty ? unlisted : unlisted.withProblem(key + " has no backup of this broker group");
+            }
+            UnreachableFiles rest = without(unexpiredFilesOf(archive).and(stored::contains));
+            int expiredCount = rest.files.size() - unlisted.files.size();
+            return expiredCount == 0
                     ? rest
-                    : rest.withProblem(key + " has no backup of this broker group");
+                    : rest.withProblem(key + " still has " + expiredCount
+                            + ", but they have expired, so the original may delete them at any time");
         } catch (IOException e) {
             return withProblem(key + " is unreadable: " + BackupReplayer.describeFailure(e));
         }
+    }
+
+    private static Predicate<String> unexpiredFilesOf(Archive archive) throws IOException {
+        try {
+            return archive.unexpiredHistoryFiles();
+        } catch (ArchiveException e) {
+            log.info("no history file expires while a part of the backup is unreadable reason={}", e.getMessage());
+            return _ -> true;
+        }
+    }
+
+    private UnreachableFiles without(Predicate<String> name) {
+        return new UnreachableFiles(
+                files.stream()
+                        .filter(file -> !name.test(file.name().toString()))
+                        .toList(),
+                storeProblems);
     }
 
     private UnreachableFiles withProblem(String problem) {

@@ -11,6 +11,7 @@ import io.argosy.archive.CheckpointUpload;
 import io.argosy.archive.ChunkBuilder;
 import io.argosy.archive.ClampedPeriod;
 import io.argosy.archive.HandOverMark;
+import io.argosy.archive.HistoryObjects;
 import io.argosy.archive.InMemoryStore;
 import io.argosy.archive.InMemoryStore.Fault;
 import io.argosy.archive.InMemoryStore.FaultPolicy;
@@ -35,6 +36,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.Offloading;
 import io.argosy.broker.state.history.SetOffloading;
@@ -75,6 +77,7 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -808,7 +811,30 @@ final class PromoterTest {
         assertRejected(promoter, COPY_REQUEST, "--accept-loss offloaded-messages");
         Promotion promotion = takeOverAcceptingLoss(
                 promoter, PromotionLoss.OFFLOADED_MESSAGES, "topic orders queue 0: offsets 2 to 3, offset 5");
-        assertThat(droppedFileCount(promotion)).as("the objects may come back").isZero();
+        assertThat(droppedFileCount(promotion))
+                .as("the objects with retained messages may come back")
+                .isOne();
+    }
+
+    @Test
+    void promotionDropsAMissingFileWhoseMessagesAreDeleted() throws Exception {
+        List<String> keys = offloadFiles(3, 100);
+        appendCommand(new DeleteBefore(START_MILLIS, List.of(new DeleteBefore.StartOffset(1, 0, 2))));
+        Promoter promoter = startStandby(Optional.empty());
+        store.delete(keys.get(1));
+
+        Promotion promotion = promoter.promote(TAKE_OVER_REQUEST, OPERATOR);
+
+        assertThat(promotion.getWarning()).isEmpty();
+        assertThat(promotion.getCommandsList().stream()
+                        .map(ByteString::asReadOnlyByteBuffer)
+                        .filter(command -> Command.kindOf(command) == Command.Kind.DROP_FILE)
+                        .map(DropHistoryFile::decode))
+                .singleElement()
+                .satisfies(drop -> {
+                    assertThat(keys.get(1)).contains("/%019d-".formatted(drop.fileId()));
+                    assertThat(drop.lost()).isFalse();
+                });
     }
 
     private static long droppedFileCount(Promotion promotion) {
@@ -825,6 +851,63 @@ final class PromoterTest {
 
         assertThatThrownBy(() -> promoter.promote(TAKE_OVER_REQUEST, OPERATOR))
                 .hasMessageContainingAll("offloaded-files", "offset 0", "the primary is fenced");
+    }
+
+    /** Commits a checkpoint an hour later that lists only the given objects, and expires all earlier times. Deletes nothing yet. */
+    private void expireAllFilesExcept(List<String> keys) throws IOException {
+        long index = appendAt(START_MILLIS + HOUR).index();
+        Path snapshot = Files.createDirectory(directory.resolve("later-snapshot"));
+        HistoryObjects.writeList(
+                snapshot,
+                archive.history().storedNames().stream()
+                        .filter(name -> keys.stream().anyMatch(key -> key.contains(name)))
+                        .toList());
+        CheckpointUpload upload = primaryJournal.beginCheckpoint(index, index, snapshot, 1, false);
+        while (upload.uploadNext()) {
+            assertThat(upload.processedBytes()).isLessThanOrEqualTo(upload.totalBytes());
+        }
+        primaryJournal.commitCheckpoint(upload, START_MILLIS + HOUR);
+        primaryJournal.commitExpiry(START_MILLIS + HOUR, START_MILLIS + HOUR);
+    }
+
+    private Promoter startStandbyAtCurrentEnd() throws IOException {
+        restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS));
+        appendAt(START_MILLIS + 1_000);
+        return startStandby(Optional.empty());
+    }
+
+    /** The seal does not stop the deletion that follows a committed expiry. */
+    @Test
+    void takeOverReportsAStoredFileThatExpiredBeforeTheSeal() throws Exception {
+        List<String> keys = offloadFiles(2, 100);
+        Promoter promoter = startStandbyAtCurrentEnd();
+        runBeforeTimelineSeal(() -> expireAllFilesExcept(List.of(keys.get(1))));
+
+        assertThatThrownBy(() -> promoter.promote(TAKE_OVER_REQUEST, OPERATOR))
+                .hasMessageContainingAll("1 offloaded files", "expired", "offset 0", "the primary is fenced");
+        assertThat(store.keys()).containsAll(keys);
+    }
+
+    @Test
+    void copyReportsAnExpiredFileAndASalvageDoesNotDropIt() throws Exception {
+        List<String> keys = offloadFiles(2, 100);
+        salvage = true;
+        Promoter promoter = startStandbyAtCurrentEnd();
+        expireAllFilesExcept(List.of(keys.get(0)));
+
+        assertRejected(promoter, COPY_REQUEST, "expired", "offset 1", "--accept-loss offloaded-messages");
+        assertThat(droppedFileCount(
+                        promoter.promote(withAcceptedLoss(COPY_REQUEST, PromotionLoss.OFFLOADED_MESSAGES), OPERATOR)))
+                .isZero();
+    }
+
+    @Test
+    void expiredRestoreTimeIsNoLossWhileTheBackupKeepsItsFiles() throws Exception {
+        List<String> keys = offloadFiles(2, 100);
+        Promoter promoter = startStandbyAtCurrentEnd();
+        expireAllFilesExcept(keys);
+
+        assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getWarning()).isEmpty();
     }
 
     @Test

@@ -316,7 +316,7 @@ public final class Archive {
      * @return the number of deleted objects
      */
     public int deleteExpiredTimelines(long cutoffMillis) throws IOException {
-        List<JournalHead> heads = timelines().stream().map(Timeline::head).toList();
+        List<JournalHead> heads = heads();
         Set<UUID> needed = new HashSet<>();
         for (JournalHead head : heads) {
             // The clock that dated the seal may have been behind the entries.
@@ -359,8 +359,21 @@ public final class Archive {
      */
     public int deleteExpiredHistory(Predicate<String> isInUse, BooleanSupplier isWriter, boolean deletesSuperseded)
             throws IOException {
-        return history()
-                .deleteGarbage(timelines().stream().map(Timeline::head).toList(), isInUse, isWriter, deletesSuperseded);
+        return history().deleteGarbage(heads(), isInUse, isWriter, deletesSuperseded);
+    }
+
+    /**
+     * Returns a test of whether a history file has not expired. Any other file can disappear at any time, even after a seal,
+     * because a deletion that has begun does not read the journal again.
+     *
+     * @throws ArchiveException if a timeline is unreadable
+     */
+    public Predicate<String> unexpiredHistoryFiles() throws IOException {
+        return history().filesNeededBy(heads());
+    }
+
+    private List<JournalHead> heads() throws IOException {
+        return timelines().stream().map(Timeline::head).toList();
     }
 
     /**

@@ -212,10 +212,7 @@ public final class HistoryObjects {
     }
 
     /**
-     * Deletes the files that no restore needs, and superseded copies under old keys. A restore needs the files that its
-     * checkpoint lists, and those that its entries add. Uploads that no record covers yet have higher IDs than these, unless
-     * their timeline has no checkpoint yet. A later checkpoint lists only files that the oldest one of its timeline needs in
-     * one of these two ways, so its list is not read.
+     * Deletes the files that no restore needs, and superseded copies under old keys.
      *
      * @param heads all timelines that have not expired
      * @param isInUse tests whether the writer's own state lists a file, which then stays even if no checkpoint lists it
@@ -234,6 +231,33 @@ public final class HistoryObjects {
         if (stored.isEmpty()) {
             return 0;
         }
+        Predicate<String> isNeededByRestore = filesNeededBy(heads);
+        int deleted = 0;
+        for (Map.Entry<String, List<ObjectStore.ListedObject>> file : stored.entrySet()) {
+            String name = file.getKey();
+            boolean needed = isNeededByRestore.test(name) || isInUse.test(name);
+            if (!needed || (deletesSuperseded && file.getValue().size() > 1 && isIntactUnderNewestKey(name))) {
+                for (ObjectStore.ListedObject copy : file.getValue()) {
+                    if (!isWriter.getAsBoolean()) {
+                        return deleted;
+                    }
+                    if (!needed || !copy.key().equals(keyOf(name))) {
+                        store.delete(copy.key());
+                        deleted++;
+                    }
+                }
+            }
+        }
+        return deleted;
+    }
+
+    /**
+     * Returns a test of whether a restore may need a file. A restore needs the files that its checkpoint lists, and those that
+     * its entries add. Uploads that no record covers yet have higher IDs than these, unless their timeline has no checkpoint
+     * yet. A later checkpoint lists only files that the oldest one of its timeline needs in one of these two ways, so its list
+     * is not read.
+     */
+    Predicate<String> filesNeededBy(List<JournalHead> heads) throws IOException {
         long firstRequiredId = Long.MAX_VALUE;
         Set<Checkpoint> oldestOfEachTimeline = new LinkedHashSet<>();
         for (JournalHead head : heads) {
@@ -249,23 +273,8 @@ public final class HistoryObjects {
         for (Checkpoint checkpoint : oldestOfEachTimeline) {
             listed.addAll(listedBy(checkpoint));
         }
-        int deleted = 0;
-        for (Map.Entry<String, List<ObjectStore.ListedObject>> file : stored.entrySet()) {
-            String name = file.getKey();
-            boolean needed = idOf(name) >= firstRequiredId || listed.contains(name) || isInUse.test(name);
-            if (!needed || (deletesSuperseded && file.getValue().size() > 1 && isIntactUnderNewestKey(name))) {
-                for (ObjectStore.ListedObject copy : file.getValue()) {
-                    if (!isWriter.getAsBoolean()) {
-                        return deleted;
-                    }
-                    if (!needed || !copy.key().equals(keyOf(name))) {
-                        store.delete(copy.key());
-                        deleted++;
-                    }
-                }
-            }
-        }
-        return deleted;
+        long firstAddedId = firstRequiredId;
+        return name -> idOf(name) >= firstAddedId || listed.contains(name);
     }
 
     /** A sealed timeline can outlive the ancestor from which it has inherited a checkpoint. */

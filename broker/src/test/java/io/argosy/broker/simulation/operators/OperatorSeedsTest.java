@@ -132,6 +132,12 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void takeOverToAnExpiredTimeKeepsNoFileWithoutAnObject() {
+        assertThat(runWithoutViolation(51_821_677).describe())
+                .containsSubsequence("deletes the messages up to entry 93", "is promoted at entry 109");
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
