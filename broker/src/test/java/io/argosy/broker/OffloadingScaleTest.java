@@ -12,14 +12,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A disk limit of 512 MiB serves 1 GiB, or 10 GiB before a release. {@code -Dargosy.mebibytes} sets another size. */
 @LongRun
+@Timeout(value = 1, unit = TimeUnit.HOURS)
 final class OffloadingScaleTest {
 
     private static final Logger log = LoggerFactory.getLogger(OffloadingScaleTest.class);
