@@ -39,8 +39,8 @@ final class BackupConfigKeys {
             "backup.checkpointInterval",
             ConfigValueType.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
             DEFAULT.checkpointInterval(),
-            "Interval between checkpoints of the state in the backup. A shorter interval uploads more, and lets expired"
-                    + " data leave the store sooner");
+            "Interval between the backup's checkpoints; offloading adds about one per GiB. A shorter interval uploads more,"
+                    + " and deletes expired data sooner");
     static final ConfigKey<Long> RATE = ConfigKey.of(
             "backup.bytesPerSecond",
             ConfigValueType.bytes(0, 64L << 30),

@@ -26,9 +26,6 @@ final class OffloadedRecoveryBenchmark {
     private static final List<Long> OFFLOADED_BYTES = List.of(1L << 30, 10L << 30);
     private static final String LIMIT_SETTING = "raft.maxBytes: 512MiB";
 
-    /** A copy replays the log since the newest checkpoint. With the default of one hour, that would be the whole history here. */
-    private static final String CHECKPOINT_SETTING = "backup.checkpointInterval: 15s";
-
     /** The topic grows in steps of at least this size, until enough of it is offloaded. */
     private static final long STEP_BYTES_MIN = 32 << 20;
 
@@ -57,12 +54,8 @@ final class OffloadedRecoveryBenchmark {
         while (hosts.size() < REPLICAS) {
             hosts.add(newHost());
         }
-        List<String> settings = List.of(
-                MachineProcesses.bootstrapSetting(),
-                LIMIT_SETTING,
-                CHECKPOINT_SETTING,
-                storeSetting("backup.url"),
-                keySetting());
+        List<String> settings =
+                List.of(MachineProcesses.bootstrapSetting(), LIMIT_SETTING, storeSetting("backup.url"), keySetting());
         try (var cluster = new MachineProcesses(
                         setup.workDirectory().resolve("machines"), setup.basePort(), secret, hosts, settings);
                 ArgosyClient client = cluster.openClient()) {

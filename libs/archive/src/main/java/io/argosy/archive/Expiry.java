@@ -2,7 +2,6 @@ package io.argosy.archive;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -57,7 +56,8 @@ final class Expiry {
                         List.copyOf(kept));
     }
 
-    static int deleteGarbage(Journal journal, JournalHead head, int objectsMax) throws IOException {
+    static int deleteGarbage(Journal journal, JournalHead head, CheckpointObjects checkpointObjects, int objectsMax)
+            throws IOException {
         // First update the marker that points readers to the newest journal record. An outdated marker could point to a
         // record that is about to be deleted.
         journal.moveHeadMarkerTo(head.recordNumber());
@@ -69,11 +69,7 @@ final class Expiry {
         sweep.deleteUnreferencedObjectsUpTo(
                 TimelineLayout.USERS_DIRECTORY, head.userTableLogIndex().orElse(0) - 1, Set.of());
         if (sweep.deletedCount < objectsMax && !head.checkpoints().isEmpty()) {
-            Set<String> live = new HashSet<>();
-            for (Checkpoint checkpoint : head.checkpoints()) {
-                live.add(checkpoint.manifest().key());
-                CheckpointManifest.read(journal.store(), checkpoint).pieces().forEach(piece -> live.add(piece.key()));
-            }
+            Set<String> live = checkpointObjects.keysOf(head.checkpoints());
             long newestIndex =
                     head.checkpoints().get(head.checkpoints().size() - 1).index();
             sweep.deleteUnreferencedObjectsUpTo(TimelineLayout.MANIFEST_DIRECTORY, newestIndex, live);

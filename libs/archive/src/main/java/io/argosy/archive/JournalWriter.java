@@ -29,6 +29,7 @@ public final class JournalWriter {
     private final Journal journal;
     private final VerifiedStore store;
     private final TimelineLayout layout;
+    private final CheckpointObjects checkpointObjects;
 
     /**
      * When a commit last read or wrote the newest journal record, by the caller's clock. Empty before the first commit
@@ -44,6 +45,7 @@ public final class JournalWriter {
         this.journal = timeline.journal();
         this.store = journal.store();
         this.layout = journal.layout();
+        this.checkpointObjects = new CheckpointObjects(store);
     }
 
     /** Returns the newest state that this writer has read or written. */
@@ -220,7 +222,7 @@ public final class JournalWriter {
      * @return the number of deleted objects; if it equals {@code objectsMax}, there may be more
      */
     public int deleteGarbage(int objectsMax) throws IOException {
-        return Expiry.deleteGarbage(journal, head(), objectsMax);
+        return Expiry.deleteGarbage(journal, head(), checkpointObjects, objectsMax);
     }
 
     /**

@@ -445,11 +445,14 @@ final class ArchiveSession {
                     () -> writer.commitHandOverCancellation(context.nowMillis()),
                     report::markChanged);
         } else if (checkpoint.isPresent()) {
+            boolean isRegular = parts.checkpoints.isRegular();
             // Try only once, so that a checkpoint that keeps failing cannot block the backup of log entries.
             parts.checkpoints.onFinished();
             commitToJournal(
                     "commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.nowMillis()), () -> {
-                        parts.maintenance.requestExpiry();
+                        if (isRegular) {
+                            parts.maintenance.requestExpiry();
+                        }
                         report.markChanged();
                     });
         } else if (!uploaded.isEmpty()) {

@@ -22,6 +22,7 @@ import java.util.function.Supplier;
  * @param yieldCpu blocks an I/O thread for a moment, to leave the CPU to the threads that serve clients
  * @param recoveryEpoch the number of forced recoveries of the broker group
  * @param ids supplies random IDs
+ * @param checkpointLogBytes with offloading, the least growth of the log that causes a checkpoint
  */
 public record BackupEnvironment(
         AtomicReference<BackupConfig> settings,
@@ -32,7 +33,8 @@ public record BackupEnvironment(
         Executor ioExecutor,
         Runnable yieldCpu,
         LongSupplier recoveryEpoch,
-        Supplier<UUID> ids) {
+        Supplier<UUID> ids,
+        long checkpointLogBytes) {
 
     /**
      * The number of I/O threads that the backup needs: one for each parallel upload, plus five. Those five read the
@@ -60,12 +62,36 @@ public record BackupEnvironment(
                 ioExecutor,
                 yieldCpu,
                 recoveryEpoch,
-                ids);
+                ids,
+                CheckpointSchedule.LOG_BYTES_DEFAULT);
     }
 
     public BackupEnvironment withOrigin(Optional<ArchiveOpener> other) {
         return new BackupEnvironment(
-                settings, archive, other, snapshots, checkpointDirectory, ioExecutor, yieldCpu, recoveryEpoch, ids);
+                settings,
+                archive,
+                other,
+                snapshots,
+                checkpointDirectory,
+                ioExecutor,
+                yieldCpu,
+                recoveryEpoch,
+                ids,
+                checkpointLogBytes);
+    }
+
+    public BackupEnvironment withCheckpointLogBytes(long bytes) {
+        return new BackupEnvironment(
+                settings,
+                archive,
+                origin,
+                snapshots,
+                checkpointDirectory,
+                ioExecutor,
+                yieldCpu,
+                recoveryEpoch,
+                ids,
+                bytes);
     }
 
     public BackupConfig config() {

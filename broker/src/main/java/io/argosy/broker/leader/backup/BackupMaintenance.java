@@ -19,11 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes expired objects from the backup after each checkpoint (an uploaded state snapshot), and verifies the backup
+ * Deletes expired objects from the backup after each regular checkpoint (an uploaded state snapshot), and verifies the backup
  * once a day. Once a minute, it also checks that the oldest journal record still exists, because a deletion of the whole
  * backup can miss the newest records.
  *
- * <p>A failed deletion is not retried until after the next checkpoint. No checkpoint is taken during a deletion, so
+ * <p>A failed deletion is not retried until after the next one. No checkpoint is taken during a deletion, so
  * immediate retries would block checkpoints forever if the object store forbids deletions. A verification can take
  * hours, so no other task waits for it.
  */

@@ -4,8 +4,8 @@ import io.argosy.archive.CheckpointUpload;
 import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.HistoryObjects;
 import io.argosy.archive.JournalWriter;
+import io.argosy.broker.leader.backup.CheckpointSchedule.Kind;
 import io.argosy.broker.log.HistoryFileName;
-import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.MissingObjects;
@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -31,31 +30,29 @@ final class CheckpointUploader {
 
     private static final Logger log = LoggerFactory.getLogger(CheckpointUploader.class);
 
-    /** The delay between attempts to take a checkpoint (a state snapshot) while the backup has no usable one. */
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
-
     /**
      * A checkpoint that has been taken, but is not yet committed to the backup.
      *
      * @param filesToUpload the history files that it lists and that the store still lacks
      */
     private record PendingCheckpoint(
-            long index, Path directory, CheckpointUpload upload, Deque<HistoryFileName> filesToUpload) {}
+            Kind kind, long index, Path directory, CheckpointUpload upload, Deque<HistoryFileName> filesToUpload) {}
 
     private final SessionContext context;
     private final JournalWriter writer;
     private final HistoryUploader history;
     private final TaskSlot slot;
+    private final CheckpointSchedule schedule;
 
     private Optional<PendingCheckpoint> pending = Optional.empty();
     private boolean uploaded;
-    private Optional<Long> lastCheckpointNanos = Optional.empty();
 
     CheckpointUploader(SessionContext context, JournalWriter writer) {
         this.context = context;
         this.writer = writer;
         this.history = new HistoryUploader(context.dependencies.state(), writer);
         this.slot = new TaskSlot(context);
+        this.schedule = new CheckpointSchedule(context, writer.head());
     }
 
     /**
@@ -68,11 +65,12 @@ final class CheckpointUploader {
             return;
         }
         if (pending.isEmpty()) {
-            if (mayStart && isDue(progress)) {
-                lastCheckpointNanos = Optional.of(context.nowNanos());
+            Optional<Kind> due = mayStart ? schedule.dueKind(progress, writer.head()) : Optional.empty();
+            if (due.isPresent()) {
+                schedule.onStarted();
                 slot.run(
                         "take a checkpoint",
-                        () -> takeCheckpoint(progress.detectedCorruption()),
+                        () -> takeCheckpoint(due.get(), progress.detectedCorruption()),
                         taken -> pending = Optional.of(taken));
             }
         } else if (!pending.get().filesToUpload.isEmpty()) {
@@ -81,7 +79,10 @@ final class CheckpointUploader {
             PendingCheckpoint checkpoint = pending.get();
             long bytesBefore = checkpoint.upload.uploadedBytes();
             slot.run("upload a checkpoint", () -> uploadNext(checkpoint), more -> {
-                uploaded = !more;
+                if (!more) {
+                    uploaded = true;
+                    schedule.onUploaded(checkpoint.kind);
+                }
                 context.chargeUploadRateLimit(checkpoint.upload.uploadedBytes() - bytesBefore);
             });
         }
@@ -94,7 +95,7 @@ final class CheckpointUploader {
             // The file was dropped. The next checkpoint skips the files that are uploaded by now.
             abandon();
             onFinished();
-            lastCheckpointNanos = Optional.empty();
+            schedule.onAbandoned();
         } else if (context.mayUpload()) {
             slot.run("upload a history file", () -> upload(committed.get()), bytes -> {
                 files.removeFirst();
@@ -129,20 +130,8 @@ final class CheckpointUploader {
         return context.dependencies.state().localHistory().missingObjects();
     }
 
-    private boolean isDue(BackupProgress progress) {
-        List<BackupState.Gap> gaps = context.state().gaps();
-        boolean missing = progress.checkpointIndex() == 0
-                || gaps.stream().anyMatch(gap -> gap.isOpen() && gap.lastIndex() >= progress.checkpointIndex());
-        Duration interval = context.environment.config().checkpointInterval();
-        return context.appliedEnd().index() > progress.checkpointIndex()
-                && (missing || context.nowMillis() - progress.checkpointMillis() >= interval.toMillis())
-                && lastCheckpointNanos
-                        .map(nanos -> context.hasElapsed(nanos, missing ? RETRY_DELAY : interval))
-                        .orElse(true);
-    }
-
     /** Writes a snapshot of the state to a local directory, and prepares its upload. Runs on the I/O executor. */
-    private PendingCheckpoint takeCheckpoint(String knownDamage) throws IOException {
+    private PendingCheckpoint takeCheckpoint(Kind kind, String knownDamage) throws IOException {
         Path parent = Files.createDirectories(context.environment.checkpointDirectory());
         Path directory = parent.resolve(context.environment.ids().get().toString());
         boolean keep = false;
@@ -158,12 +147,10 @@ final class CheckpointUploader {
             long index = context.environment.snapshots().snapshot(directory);
             HistoryObjects.writeList(
                     directory, files.stream().map(HistoryFileName::toString).toList());
-            Set<String> stored = files.isEmpty() ? Set.of() : writer.history().storedNames();
-            Deque<HistoryFileName> filesToUpload = new ArrayDeque<>(files);
-            // Reading a missing file again shows whether an operator has restored its object.
-            filesToUpload.removeIf(file -> stored.contains(file.toString())
-                    && !knownDamage.contains(file.toString())
-                    && missingObjects().causeOf(file).isEmpty());
+            // Each file that has become live since the last regular checkpoint was uploaded before its commit was
+            // backed up.
+            Deque<HistoryFileName> filesToUpload =
+                    kind == Kind.REGULAR ? filesToUpload(files, knownDamage) : new ArrayDeque<>();
             // Pieces that are already in the object store are normally skipped. If the backup is known to be damaged,
             // upload
             // all pieces again, because any of them may be affected.
@@ -171,12 +158,23 @@ final class CheckpointUploader {
             CheckpointUpload upload =
                     writer.beginCheckpoint(index, neededFromIndex, directory, context.term, reusePieces);
             keep = !context.isClosed();
-            return new PendingCheckpoint(index, directory, upload, filesToUpload);
+            return new PendingCheckpoint(kind, index, directory, upload, filesToUpload);
         } finally {
             if (!keep) {
                 delete(directory);
             }
         }
+    }
+
+    /** Returns the files that the store lacks under the newest key, or that are damaged. Runs on the I/O executor. */
+    private Deque<HistoryFileName> filesToUpload(List<HistoryFileName> files, String knownDamage) throws IOException {
+        Set<String> stored = files.isEmpty() ? Set.of() : writer.history().storedNames();
+        Deque<HistoryFileName> filesToUpload = new ArrayDeque<>(files);
+        // Reading a missing file again shows whether an operator has restored its object.
+        filesToUpload.removeIf(file -> stored.contains(file.toString())
+                && !knownDamage.contains(file.toString())
+                && missingObjects().causeOf(file).isEmpty());
+        return filesToUpload;
     }
 
     /** Uploads the next piece of a checkpoint, and returns whether more remain. Runs on the I/O executor. */
@@ -192,6 +190,11 @@ final class CheckpointUploader {
     Optional<CheckpointUpload> committableUpload(long archivedIndex) {
         return pending.filter(checkpoint -> uploaded && checkpoint.index <= archivedIndex)
                 .map(PendingCheckpoint::upload);
+    }
+
+    /** Returns whether the checkpoint in progress is a regular one. */
+    boolean isRegular() {
+        return pending.orElseThrow().kind == Kind.REGULAR;
     }
 
     /** Forgets the uploaded checkpoint, after the attempt to commit it to the backup has succeeded or failed. */

@@ -41,6 +41,8 @@ import java.util.concurrent.CompletableFuture;
 /** The leader of a one-replica broker group with only its archiver, on virtual time and on the test's thread. */
 final class ArchivingReplica implements ScheduledTaskThread {
 
+    static final int CHECKPOINT_LOG_BYTES = 200_000;
+
     private record Task(long atMillis, long sequence, Runnable action) {}
 
     final ReplicatedState state;
@@ -60,6 +62,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     /** Whether all snapshots have the same content, so that checkpoints share their only piece. */
     boolean snapshotsAreIdentical;
+
+    /** The number of bytes that are added to each snapshot. */
+    int snapshotPaddingBytes;
 
     /** How often an upload has paused. */
     int uploadPauseCount;
@@ -99,7 +104,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
                             long index = raft.status().appliedIndex();
                             Files.writeString(
                                     Files.createDirectory(target).resolve("state"),
-                                    snapshotsAreIdentical ? "state" : "state at " + index);
+                                    snapshotsAreIdentical
+                                            ? "state"
+                                            : "state at " + index + " ".repeat(snapshotPaddingBytes));
                             return index;
                         },
                         directory,
@@ -111,6 +118,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
                         () -> uploadPauseCount++,
                         () -> recoveryEpoch,
                         UUID::randomUUID)
+                .withCheckpointLogBytes(CHECKPOINT_LOG_BYTES)
                 .withOrigin(config.originUrl().map(url -> () -> new Archive(origin, keys, "g1")));
         LeadershipView leading = new LeadershipView() {
             @Override

@@ -419,6 +419,81 @@ final class OffloadedBackupTest {
         assertThat(download(file)).isEqualTo("rotated");
     }
 
+    /** Appends a quarter of the log bytes that cause a checkpoint, several times. */
+    private void growLog(int quarters) {
+        for (int i = 0; i < quarters; i++) {
+            replica.commit(replica.dataCommand(ArchivingReplica.CHECKPOINT_LOG_BYTES / 4));
+            replica.runFor(ofSeconds(10));
+        }
+    }
+
+    @Test
+    void growthOfTheLogCausesCheckpointsOnlyWithOffloading() throws IOException {
+        enableBackup();
+        growLog(3);
+        assertThat(head().checkpoints()).hasSize(1);
+        growLog(9);
+        assertThat(head().checkpoints()).hasSize(4);
+
+        replica.commit(new SetOffloading(replica.nowMillis(), Offloading.OFF));
+        growLog(8);
+
+        assertThat(head().checkpoints()).hasSize(4);
+    }
+
+    @Test
+    void newLeaderCountsTheLogSinceThePreviousCheckpoint() throws IOException {
+        enableBackup();
+        growLog(3);
+        replica.term++;
+        growLog(3);
+
+        assertThat(head().checkpoints()).hasSize(2);
+    }
+
+    @Test
+    void largeCheckpointsAreTakenLessOften() throws IOException {
+        replica.snapshotPaddingBytes = ArchivingReplica.CHECKPOINT_LOG_BYTES * 3 / 10;
+        enableBackup();
+        growLog(11);
+        assertThat(head().checkpoints()).hasSize(1);
+        growLog(2);
+
+        assertThat(head().checkpoints()).hasSize(2);
+    }
+
+    @Test
+    void intermediateCheckpointsListNoFilesAndPostponeNoRegularOne() throws IOException {
+        enableBackup();
+        HistoryFileName file = offload("listed");
+        store.delete(keysOf(store, file).get(0));
+        List<String> listings = new ArrayList<>();
+        List<String> manifestReads = new ArrayList<>();
+        store.setFaults((operation, key) -> {
+            if (operation == Operation.LIST && key.contains("/history/")) {
+                listings.add(key);
+            } else if (operation == Operation.GET && key.contains("/manifest/")) {
+                manifestReads.add(key);
+            }
+            return Fault.NONE;
+        });
+
+        growLog(40);
+        assertThat(head().checkpoints()).hasSize(11);
+        assertThat(archive().history().listedBy(head().checkpoints().getLast())).containsExactly(file.toString());
+        assertThat(listings).isEmpty();
+
+        growLog(24);
+        assertThat(missingFiles()).containsExactly(file);
+
+        String early = head().checkpoints().get(2).manifest().key();
+        manifestReads.clear();
+        listings.clear();
+        growLog(64);
+        assertThat(listings).isNotEmpty();
+        assertThat(manifestReads).as("a later expiry").doesNotContain(early);
+    }
+
     private long newestCheckpointIndex() {
         try {
             List<Checkpoint> checkpoints = head().checkpoints();
