@@ -8,8 +8,10 @@ import io.argosy.broker.leader.deadletter.RemotingDeadLetterWriter;
 import io.argosy.broker.leader.publish.MessageImporter;
 import io.argosy.broker.leader.publish.MessageImporter.Copy;
 import io.argosy.broker.protocol.remoting.ImportedMessageCodec;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
@@ -40,8 +42,53 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
 
     private static final int READ_BYTES_MAX = 2 << 20;
 
-    /** A request without messages only checks that the topic has room. */
+    /** The {@code DLQ_REASON} of a message from one of RocketMQ's dead-letter queues. */
+    private static final String DEAD_LETTER_REASON = "dead-lettered in RocketMQ";
+
+    /** A request without messages only checks that the topic has room, and one without a condition only validates its messages. */
     void store(ImportMessagesRequest request, AdminCall<ImportMessagesResponse> call) {
+        if (request.getMessagesCount() > MESSAGES_MAX) {
+            call.end(AdminResponses.invalid("a request can have at most " + MESSAGES_MAX + " messages"));
+        } else if (request.hasFirstOffset() || request.hasCursor()) {
+            storeIfConditionHolds(request, call);
+        } else {
+            validateAsPending(request, call);
+        }
+    }
+
+    /** The import creates a missing retry topic or dead-letter queue only after the opening, so its defaults apply here. */
+    private void validateAsPending(ImportMessagesRequest request, AdminCall<ImportMessagesResponse> call) {
+        String name = request.getName();
+        Optional<TopicView> existing = dependencies.topics().topic(name);
+        if (existing.isEmpty() && !ResourceNames.isInternalTopic(name)) {
+            call.end(TopicHandler.noSuchTopic(name));
+            return;
+        }
+        TopicView topic = existing.orElseGet(() -> TopicView.of(
+                name,
+                /* topicId= */ 0,
+                TopicSettings.NONE.withQueueCount(1).withRetention(TopicLimits.RETENTION_FOREVER)));
+        for (int i = 0; i < request.getMessagesCount(); i++) {
+            try {
+                var _ = convert(request, topic, /* queueId= */ 0, request.getMessages(i));
+            } catch (IllegalArgumentException e) {
+                call.respond(invalidMessageResponse(i, e));
+                return;
+            }
+        }
+        call.respond(
+                ImportMessagesResponse.newBuilder().setStatus(AdminResponses.OK).build());
+    }
+
+    private static ImportMessagesResponse invalidMessageResponse(int index, IllegalArgumentException cause) {
+        return ImportMessagesResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setInvalidIndex(index)
+                .setInvalidReason(String.valueOf(cause.getMessage()))
+                .build();
+    }
+
+    private void storeIfConditionHolds(ImportMessagesRequest request, AdminCall<ImportMessagesResponse> call) {
         TopicView topic = ImportHandler.requireTopic(dependencies, request.getName(), request.getTopicId(), call)
                 .orElse(null);
         if (topic == null || call.rejectIfInvalid(problemOf(request, topic))) {
@@ -68,9 +115,7 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
                 queueId = wanted;
                 copy = convert(request, topic, queueId, message);
             } catch (IllegalArgumentException e) {
-                call.respond(response.setInvalidIndex(copies.size())
-                        .setInvalidReason(String.valueOf(e.getMessage()))
-                        .build());
+                call.respond(invalidMessageResponse(copies.size(), e));
                 return;
             }
             copies.add(copy);
@@ -95,20 +140,14 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
     }
 
     private static Optional<String> problemOf(ImportMessagesRequest request, TopicView topic) {
-        if (request.getMessagesCount() > MESSAGES_MAX) {
-            return Optional.of("a request can have at most " + MESSAGES_MAX + " messages");
-        }
         long skipped = request.getMessagesList().stream()
                 .filter(message -> message.getRecord().isEmpty())
                 .count();
         if (skipped > 0 && skipped < request.getMessagesCount()) {
             return Optional.of("skipped messages need a request of their own");
         }
-        Optional<String> conditionProblem = switch (request.getConditionCase()) {
-            case FIRST_OFFSET -> Optional.empty();
-            case CURSOR -> ImportHandler.keyProblem(request.getCursor());
-            case CONDITION_NOT_SET -> Optional.of("the request has neither an offset nor a cursor");
-        };
+        Optional<String> conditionProblem =
+                request.hasCursor() ? ImportHandler.keyProblem(request.getCursor()) : Optional.empty();
         return conditionProblem.or(() -> ImportHandler.queueProblem(topic, request.getQueueId()));
     }
 
@@ -165,9 +204,7 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
                 origin,
                 copy.bytes(),
                 Math.max(1, source.reconsumeTimes()),
-                message.getUnacknowledged()
-                        ? ImportedContent.UNACKNOWLEDGED_REASON
-                        : ImportedContent.DEAD_LETTER_REASON,
+                message.getUnacknowledged() ? ImportedContent.UNACKNOWLEDGED_REASON : DEAD_LETTER_REASON,
                 /* senderId= */ 0);
         try {
             // RocketMQ does not record the queue and offset of a dead letter's original.

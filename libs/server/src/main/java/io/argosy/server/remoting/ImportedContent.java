@@ -13,9 +13,6 @@ public final class ImportedContent {
     /** The {@code DLQ_REASON} of a message that a POP consumer had not acknowledged. */
     public static final String UNACKNOWLEDGED_REASON = "unacknowledged in RocketMQ";
 
-    /** The {@code DLQ_REASON} of a message from one of RocketMQ's dead-letter queues. */
-    public static final String DEAD_LETTER_REASON = "dead-lettered in RocketMQ";
-
     /** RocketMQ leaves these in delivered messages. Some would delay a copy again, or make it a half message. */
     private static final Set<String> INTERNAL_PROPERTIES = Set.of(
             RemotingProperties.DELAY_LEVEL,

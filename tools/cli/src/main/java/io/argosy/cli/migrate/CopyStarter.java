@@ -41,7 +41,7 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                 topic, layout.parts(), existing.stream().findFirst().map(TargetTopic::info));
         existing.forEach(part -> CommandFailure.rejectIfPresent(problemOf(part, layout)
                 .map(problem -> part + " " + problem
-                        + "; delete the topic with 'argosy topic delete --permanent "
+                        + " delete the topic with 'argosy topic delete --permanent "
                         + ShellQuoting.quoteLastArgument(topic)
                         + "', or copy only other topics")));
         return new Start(
@@ -66,26 +66,28 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
         return List.of(new Part(part.brokerGroup(), segments));
     }
 
+    /** Returns the text that precedes the advice to delete the part. */
     private static Optional<String> problemOf(TargetTopic part, CopyLayout layout) {
         Optional<Part> wanted = layout.parts().stream()
                 .filter(each -> each.brokerGroup().equals(part.brokerGroup()))
                 .findFirst();
         if (layout.abandoned()) {
-            return Optional.of("remains from an abandoned copy");
+            return Optional.of("remains from an abandoned copy;");
         }
         if (!layout.topic().equals(part.name())) {
-            return Optional.of("has the messages of RocketMQ's topic " + layout.topic());
+            return Optional.of("has the messages of RocketMQ's topic " + layout.topic() + ";");
         }
+        String brokerAdvice = ". Start any RocketMQ broker that is down; otherwise";
         if (wanted.isEmpty()) {
-            return Optional.of("would get no queue of RocketMQ");
+            return Optional.of("would get no queue of RocketMQ" + brokerAdvice);
         }
         if (part.info().getQueueCount() > wanted.get().queueCount()) {
             return Optional.of("has " + part.info().getQueueCount() + " queues, and RocketMQ has "
-                    + wanted.get().queueCount() + " for it");
+                    + wanted.get().queueCount() + " for it" + brokerAdvice);
         }
         boolean isUsed = part.state().getOpened()
                 || part.state().getEndOffsetsList().stream().anyMatch(end -> end > 0);
-        return isUsed && !part.info().getImporting() ? Optional.of("is in use") : Optional.empty();
+        return isUsed && !part.info().getImporting() ? Optional.of("is in use;") : Optional.empty();
     }
 
     /** Each step can be repeated. */

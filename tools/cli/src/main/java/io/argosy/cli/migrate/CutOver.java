@@ -10,7 +10,6 @@ import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
-import io.argosy.cli.migrate.source.SystemTopics;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.ReadImportedResponse;
 import io.argosy.wire.name.ShellQuoting;
@@ -53,13 +52,16 @@ final class CutOver {
     private final TargetCluster target;
     private final Duration transactionTimeout;
     private final Duration sendTimeout;
+    private final Set<String> ignoredBrokers;
     private final Map<String, PendingMessages> pendingByBroker = new ConcurrentHashMap<>();
 
-    CutOver(Migration migration, Duration transactionTimeout, Duration sendTimeout) {
+    /** @param ignoredBrokers those that may be absent although {@code follow} has seen them */
+    CutOver(Migration migration, Duration transactionTimeout, Duration sendTimeout, Set<String> ignoredBrokers) {
         this.migration = migration;
         this.target = migration.target();
         this.transactionTimeout = transactionTimeout;
         this.sendTimeout = sendTimeout;
+        this.ignoredBrokers = Set.copyOf(ignoredBrokers);
     }
 
     /** @param confirmation fails unless the operator accepts the plan */
@@ -73,12 +75,18 @@ final class CutOver {
                 CommandFailure.rejectIfPresent(state.isSwitched(topic), "topic " + topic + " is cut over already"));
         var planner = new CutOverPlanner(migration);
         CutOverPlanner.Plan plan;
+        PendingCheck pending;
         try {
+            migration.skips().requireWritableFile();
             plan = earlier.isPresent()
                     ? planner.planResumption(state, earlier.get(), ignoredGroups)
                     : planner.plan(state, topics, ignoredGroups);
-            prepare(plan.stored().record());
-            requireRoomForPendingMessages(plan);
+            CutOverRecord record = plan.stored().record();
+            KnownBrokers.of(state, plan.copies())
+                    .requireListed(record.savedSettings().keySet(), ignoredBrokers);
+            prepare(record);
+            pending = new PendingCheck(migration, plan.copies());
+            pending.requireImportable(record.withSnapshots(takeSnapshots(record)));
             if (earlier.isEmpty()) {
                 new RemovedQueues(migration, plan).requireRead();
             }
@@ -86,6 +94,8 @@ final class CutOver {
             if (earlier.isEmpty()) {
                 catchUp(plan.copies());
             }
+            // This leaves few messages to check while the topics are sealed.
+            pending.requireImportable(record.withSnapshots(takeSnapshots(record)));
             migration.requireMatching(plan.copies());
             plan.proof().requireNoProgressSince(plan.offsets());
         } catch (SourceException | CommandFailure e) {
@@ -94,7 +104,7 @@ final class CutOver {
                     : e;
         }
         StoredCutOver stored = plan.stored();
-        long sealNanos = sealAndProve(plan);
+        long sealNanos = sealAndProve(plan, pending);
         try {
             stored.write(target, stored.record().withPhase(Phase.OPENING));
         } catch (CommandFailure e) {
@@ -126,25 +136,18 @@ final class CutOver {
         var _ = openTransactions(record);
     }
 
-    private void requireRoomForPendingMessages(CutOverPlanner.Plan plan) {
-        CutOverRecord record = plan.stored().record();
-        new PendingImport(migration, record.withSnapshots(takeSnapshots(record)), plan.copies()).requireRoom();
-    }
-
     private PendingMessages pendingOf(CutOverRecord record, String broker) {
-        return pendingByBroker.computeIfAbsent(
-                broker,
-                name -> migration.broker(name).pending(Set.copyOf(record.topics()), Set.copyOf(record.groups())));
+        return pendingByBroker.computeIfAbsent(broker, name -> migration.pendingOf(record, name));
     }
 
     /** Returns when the topics were sealed. After a failure, it unseals them. */
-    private long sealAndProve(CutOverPlanner.Plan plan) {
+    private long sealAndProve(CutOverPlanner.Plan plan, PendingCheck pending) {
         StoredCutOver stored = plan.stored();
         try {
             stored.write(target, stored.record().withNewRunId().withPhase(Phase.SEALING));
             long sealNanos = System.nanoTime();
             for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-                if (trySealAndProve(plan)) {
+                if (trySealAndProve(plan, pending)) {
                     return sealNanos;
                 }
                 migration.notes().accept("RocketMQ has changed during the proof, which is therefore repeated");
@@ -168,7 +171,7 @@ final class CutOver {
     }
 
     /** Returns false if RocketMQ has changed in a way that the recorded offsets may have missed. */
-    private boolean trySealAndProve(CutOverPlanner.Plan plan) {
+    private boolean trySealAndProve(CutOverPlanner.Plan plan, PendingCheck pending) {
         StoredCutOver stored = plan.stored();
         var seal = new SourceSeal(migration, stored.record());
         List<String> topics = stored.record().topics();
@@ -184,7 +187,8 @@ final class CutOver {
         Map<Origin, SourceBroker.Bounds> limits = new HashMap<>();
         stored.record().endOffsets().forEach((origin, end) -> limits.put(origin, new SourceBroker.Bounds(0, end)));
         copyUpTo(topics, limits);
-        SourceOffsets read = SourceOffsets.read(migration.source(), topics::contains);
+        SourceOffsets read =
+                SourceOffsets.read(migration.source(), stored.record().readTopics()::contains);
         SourceOffsets offsets = plan.offsets().followedBy(read, migration.notes());
         MigrationState state = target.state();
         if (!hasSameMasters.getAsBoolean()) {
@@ -193,6 +197,7 @@ final class CutOver {
         CutOverProof proof = plan.proof().withRecord(stored.record());
         proof.requireNoOtherGroups(offsets, plan.ignoredGroups());
         proof.requireCopiesComplete(state, offsets);
+        pending.requireImportable(stored.record());
         copyConsumerOffsets(stored.record(), state.copiesOf(topics), offsets);
         startDeadLetterReaders(stored.record(), state.copiesOf(topics));
 
@@ -205,9 +210,11 @@ final class CutOver {
         // The saved settings and the recorded ends cover only the queues of the copies.
         List<String> mismatches = migration.mismatchesOf(state.copiesOf(topics));
         CommandFailure.rejectIfPresent(!mismatches.isEmpty(), String.join("\n", mismatches));
+        proof.requireNoOtherBrokers();
         return openTransactions(stored.record()).isEmpty()
                 && !proof.hasLateSend()
-                && SourceOffsets.read(migration.source(), topics::contains).equals(read)
+                && SourceOffsets.read(migration.source(), stored.record().readTopics()::contains)
+                        .equals(read)
                 && hasSameMasters.getAsBoolean();
     }
 
@@ -321,9 +328,7 @@ final class CutOver {
      * message would skip the imported ones.
      */
     private void startDeadLetterReaders(CutOverRecord record, List<TopicCopy> copies) {
-        Set<String> deadLetterTopics =
-                record.groups().stream().map(SystemTopics::deadLetterTopic).collect(Collectors.toSet());
-        SourceOffsets offsets = SourceOffsets.read(migration.source(), deadLetterTopics::contains);
+        SourceOffsets offsets = SourceOffsets.read(migration.source(), record.deadLetterTopics()::contains);
         Set<String> brokerGroups = copies.stream()
                 .flatMap(copy -> copy.parts().stream())
                 .map(TargetTopic::brokerGroup)

@@ -41,6 +41,12 @@ final class CutOverCommand extends MigrationCommand {
     private List<String> ignoredGroups = new ArrayList<>();
 
     @Option(
+            names = "--ignore-broker",
+            paramLabel = "BROKER",
+            description = "Continue although this RocketMQ broker, which 'follow' has seen, is gone. Can be repeated")
+    private List<String> ignoredBrokers = new ArrayList<>();
+
+    @Option(
             names = "--transaction-timeout",
             paramLabel = "DURATION",
             description =
@@ -59,7 +65,10 @@ final class CutOverCommand extends MigrationCommand {
     int run(TargetCluster target) {
         try (SourceCluster from = openSourceOf(target.state().copiesOf(topics))) {
             var cutOver = new CutOver(
-                    migration(from, target, /* bytesPerSecond= */ 0, skips), transactionTimeout, CutOver.SEND_TIMEOUT);
+                    migration(from, target, /* bytesPerSecond= */ 0, skips),
+                    transactionTimeout,
+                    CutOver.SEND_TIMEOUT,
+                    Set.copyOf(ignoredBrokers));
             print(cutOver.run(topics, Set.copyOf(ignoredGroups), this::confirm));
         } finally {
             interruptionHint.ifPresent(RemovableShutdownHook::remove);

@@ -55,7 +55,12 @@ record CutOverPlanner(Migration migration) {
             }
             record.groups()
                     .forEach(group -> lines.add("  consumer group " + group + ", with its retries and dead letters"));
-            lines.add("It seals these topics in RocketMQ, so their producers fail until they use Argosy's address.");
+            lines.add("RocketMQ's name servers list "
+                    + TextFormatting.formatCount(record.savedSettings().size(), "broker") + ": "
+                    + String.join(", ", record.savedSettings().keySet())
+                    + ". If a broker is down, start it first, or its messages stay behind.");
+            lines.add(
+                    "The cut-over seals these topics in RocketMQ, so their producers fail until they use Argosy's address.");
             lines.add(TextFormatting.formatCount(remainingCount, "message") + " must still be copied.");
             return String.join("\n", lines);
         }
@@ -103,17 +108,34 @@ record CutOverPlanner(Migration migration) {
                 Phase.SEALING,
                 List.copyOf(topics),
                 List.copyOf(groups),
-                settingsToSeal(source, topics, groups),
-                Map.of());
-        return check(new StoredCutOver(copies.get(0).parts().get(0), record), copies, offsets, ignoredGroups);
+                /* savedSettings= */ Map.of(),
+                /* snapshots= */ Map.of());
+        var stored = new StoredCutOver(
+                copies.get(0).parts().get(0), record.withSavedSettings(settingsToSeal(source, record)));
+        return check(stored, copies, offsets, ignoredGroups);
     }
 
-    /** Repeats the checks of a cut-over that has stopped before its point of no return. */
+    /** Repeats the checks of a cut-over that has stopped before its point of no return. RocketMQ may have been in use since. */
     Plan planResumption(MigrationState state, StoredCutOver stored, Set<String> ignoredGroups) {
-        List<String> topics = stored.record().topics();
-        List<TopicCopy> copies = state.copiesOf(topics);
+        CutOverRecord record = stored.record();
+        List<TopicCopy> copies = state.copiesOf(record.topics());
         migration.requireMatching(copies);
-        return check(stored, copies, SourceOffsets.readWithDeadLetters(migration.source(), topics), ignoredGroups);
+        SourceTopics source = SourceTopics.of(migration.source());
+        SourceOffsets offsets = SourceOffsets.readWithDeadLetters(migration.source(), source.applicationTopics());
+        String remedy = "; unseal RocketMQ, and then begin a new cut-over";
+        for (String group : record.groups()) {
+            CommandFailure.rejectIfPresent(
+                    ignoredGroups.contains(group), "the unfinished cut-over includes consumer group " + group + remedy);
+            for (String topic : offsets.topicsOf(group)) {
+                CommandFailure.rejectIfPresent(
+                        !ResourceNames.isDlqTopic(topic) && !record.topics().contains(topic),
+                        "consumer group " + group + " now also reads topic " + topic
+                                + ", which the unfinished cut-over lacks" + remedy);
+            }
+        }
+        Map<String, List<String>> settings = new TreeMap<>(record.savedSettings());
+        settings.putAll(settingsToSeal(source, record));
+        return check(stored.withUnwritten(record.withSavedSettings(settings)), copies, offsets, ignoredGroups);
     }
 
     /** A consumer that has committed nothing, such as a broadcasting one, is known only while it is connected. */
@@ -162,18 +184,22 @@ record CutOverPlanner(Migration migration) {
         CommandFailure.rejectIfPresent(problem.map(text -> "topic " + copy.name() + " cannot be cut over: " + text));
     }
 
-    private static Map<String, List<String>> settingsToSeal(
-            SourceTopics source, Set<String> topics, Set<String> groups) {
-        Set<String> names = new TreeSet<>(topics);
-        groups.forEach(group -> names.add(SystemTopics.retryTopic(group)));
+    /** Returns the present settings, except that a topic which the record has sealed keeps its saved ones. */
+    private static Map<String, List<String>> settingsToSeal(SourceTopics source, CutOverRecord record) {
+        Set<String> names = new TreeSet<>(record.topics());
+        record.groups().forEach(group -> names.add(SystemTopics.retryTopic(group)));
         Map<String, List<String>> settings = new TreeMap<>();
-        source.byBroker()
-                .forEach((broker, all) -> settings.put(
-                        broker,
-                        all.values().stream()
-                                .filter(topic -> names.contains(topic.name()))
-                                .map(SourceTopic::encode)
-                                .toList()));
+        source.byBroker().forEach((broker, all) -> {
+            Map<String, SourceTopic> saved =
+                    record.settingsOf(broker).stream().collect(Collectors.toMap(SourceTopic::name, topic -> topic));
+            settings.put(
+                    broker,
+                    all.values().stream()
+                            .filter(topic -> names.contains(topic.name()))
+                            .map(topic -> topic.isSealed() ? saved.getOrDefault(topic.name(), topic) : topic)
+                            .map(SourceTopic::encode)
+                            .toList());
+        });
         return settings;
     }
 

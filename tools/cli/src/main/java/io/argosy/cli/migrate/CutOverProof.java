@@ -176,14 +176,24 @@ record CutOverProof(Migration migration, CutOverRecord record, Map<Map.Entry<Ori
 
     /** A consumer group that has begun to read since the plan would lose its offsets, retries and dead letters. */
     void requireNoOtherGroups(SourceOffsets offsets, Set<String> ignoredGroups) {
+        Set<String> readTopics = record.readTopics();
         for (String group : offsets.byGroup().keySet()) {
             boolean isPlanned = record.groups().contains(group) || ignoredGroups.contains(group);
             CommandFailure.rejectIfPresent(
-                    !isPlanned && !Collections.disjoint(offsets.topicsOf(group), record.topics()),
+                    !isPlanned && !Collections.disjoint(offsets.topicsOf(group), readTopics),
                     "consumer group " + group
-                            + " also reads these topics, but is not in the plan. A new cut-over includes"
+                            + " also reads these topics or their dead letters, but is not in the plan. A new cut-over includes"
                             + " it; to leave it in RocketMQ, pass --ignore-group "
                             + ShellQuoting.quoteLastArgument(group));
+        }
+    }
+
+    /** A broker that has returned since the plan can have retries and dead letters, even without the topics. */
+    void requireNoOtherBrokers() {
+        for (String broker : migration.source().brokers().keySet()) {
+            CommandFailure.rejectIfPresent(
+                    !record.savedSettings().containsKey(broker),
+                    "broker " + broker + " has joined RocketMQ since the plan; repeat the command to include it");
         }
     }
 
@@ -306,8 +316,11 @@ record CutOverProof(Migration migration, CutOverRecord record, Map<Map.Entry<Ori
         });
     }
 
-    /** Returns whether a send or a commit was stored beyond a recorded end. Delayed messages may be, and are imported later. */
+    /** Returns whether a send or a commit was stored beyond a recorded end. Delayed messages that were due may be, and are imported later. */
     boolean hasLateSend() {
+        if (Workers.map(record.snapshots().keySet(), this::hasLateDelayedSend).contains(true)) {
+            return true;
+        }
         Map<Origin, Long> ends = record.endOffsets();
         Map<Origin, SourceBroker.Bounds> bounds = migration.boundsOf(ends.keySet());
         return Workers.map(
@@ -317,6 +330,10 @@ record CutOverProof(Migration migration, CutOverRecord record, Map<Map.Entry<Ori
                                 end.getValue(),
                                 Objects.requireNonNull(bounds.get(end.getKey())).end()))
                 .contains(true);
+    }
+
+    private boolean hasLateDelayedSend(String broker) {
+        return !migration.sentSinceSnapshot(record, broker).items().isEmpty();
     }
 
     private boolean hasLateSend(Origin origin, long recordedEnd, long end) {

@@ -4,11 +4,15 @@ import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.cli.migrate.source.SystemTopics;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * The stored state of a cut-over. It is kept with the first part of its first topic.
@@ -69,8 +73,23 @@ record CutOverRecord(
         return new CutOverRecord(id, runId, phase, topics, groups, savedSettings, recorded);
     }
 
+    CutOverRecord withSavedSettings(Map<String, List<String>> settings) {
+        return new CutOverRecord(id, runId, phase, topics, groups, settings, snapshots);
+    }
+
     CutOverRecord withNewRunId() {
         return new CutOverRecord(id, UUID.randomUUID().toString(), phase, topics, groups, savedSettings, snapshots);
+    }
+
+    Set<String> deadLetterTopics() {
+        return groups.stream().map(SystemTopics::deadLetterTopic).collect(Collectors.toSet());
+    }
+
+    /** Returns the topics and dead-letter queues, whose readers must all move. */
+    Set<String> readTopics() {
+        Set<String> names = new HashSet<>(topics);
+        names.addAll(deadLetterTopics());
+        return names;
     }
 
     List<SourceTopic> settingsOf(String broker) {

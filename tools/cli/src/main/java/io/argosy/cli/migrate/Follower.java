@@ -81,7 +81,7 @@ final class Follower {
         long discoveryNanos = System.nanoTime();
         while (!followed.isEmpty()) {
             List<CommandFailure> failures = new ArrayList<>();
-            if (requested.isEmpty() && System.nanoTime() - discoveryNanos >= DISCOVERY_NANOS) {
+            if (System.nanoTime() - discoveryNanos >= DISCOVERY_NANOS) {
                 discoveryNanos = System.nanoTime();
                 CopyRound.failureOf(this::beginNewTopics).ifPresent(failures::add);
             }
@@ -114,7 +114,7 @@ final class Follower {
         printedFailures = texts;
     }
 
-    /** Checks all new topics before it changes one. */
+    /** Checks all new topics before it changes one, and records new brokers. */
     private void beginNewTopics() {
         SourceTopics source = SourceTopics.of(migration.source());
         MigrationState state = migration.target().state();
@@ -147,6 +147,10 @@ final class Follower {
         followed.addAll(begun);
         followed.addAll(missing);
         considered.addAll(names);
+        KnownBrokers.remember(
+                migration.target(),
+                migration.target().state().remainingCopiesOf(followed),
+                source.byBroker().keySet());
     }
 
     /** Two clusters can have the same name, so only a seal shows that a cut-over has moved this cluster's topic. */

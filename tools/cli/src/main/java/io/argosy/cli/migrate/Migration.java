@@ -3,6 +3,7 @@ package io.argosy.cli.migrate;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.QueueCopy.Origin;
+import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceCluster;
@@ -35,6 +36,20 @@ record Migration(
         return source.findBroker(name)
                 .orElseThrow(() -> CommandFailure.unreachable(
                         "RocketMQ's name servers do not list broker " + name + "; start its master"));
+    }
+
+    /** Returns a new reader of a cut-over's pending messages. */
+    PendingMessages pendingOf(CutOverRecord record, String broker) {
+        return broker(broker).pending(Set.copyOf(record.topics()), Set.copyOf(record.groups()));
+    }
+
+    /** Returns the delayed messages that a broker has accepted for a cut-over's topics after its snapshot. */
+    PendingMessages.Scan sentSinceSnapshot(CutOverRecord record, String broker) {
+        String checkpoint =
+                Objects.requireNonNull(record.snapshots().get(broker)).checkpoint();
+        return pendingOf(record, broker).scanSentSince(checkpoint, (_, _) -> {
+            // RocketMQ cannot deliver an unreadable record either.
+        });
     }
 
     QueueRead read(Origin origin, long offset, int countMax) {

@@ -5,25 +5,21 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
+import io.argosy.cli.migrate.PendingDestinations.Destination;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.PendingItem;
 import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.QueueRead;
-import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceTopic;
-import io.argosy.cli.migrate.source.SystemTopics;
 import io.argosy.proto.v1.CreateTopicRequest;
-import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.StoredRemotingMessage;
-import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +30,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Imports the delayed messages, retries and dead letters of a cut-over, soonest first. Each request also stores the sort key of its last
@@ -45,15 +40,8 @@ final class PendingImport {
     /** The number of items that are loaded at a time. */
     private static final int WINDOW_COUNT = 2048;
 
-    private record Destination(String brokerGroup, String topic, int queueId) {
-        boolean isDeadLetterQueue() {
-            return ResourceNames.isDlqTopic(topic);
-        }
-    }
-
     private final Migration migration;
     private final CutOverRecord record;
-    private final Map<String, List<QueueCopy>> queuesByTopic;
     private final List<QueueCopy> queues;
 
     /** A queue that rejects a message gets no later one, but must not hold back the other queues. */
@@ -63,8 +51,6 @@ final class PendingImport {
         this.migration = migration;
         this.record = record;
         this.queues = TopicCopy.queuesOf(copies);
-        this.queuesByTopic = queues.stream()
-                .collect(Collectors.groupingBy(queue -> queue.part().name()));
     }
 
     /** Imports what is missing, and returns the number of all pending messages. */
@@ -72,28 +58,15 @@ final class PendingImport {
         List<BrokerImport> imports = Workers.map(scannableBrokers(), BrokerImport::new);
         Workers.forEach(imports, BrokerImport::storeDelayedMessagesAndRetries);
         // The room can have shrunk since the first check, and RocketMQ still has the dead letters.
-        Map<String, PendingRoom> rooms = new TreeMap<>();
-        imports.forEach(each -> each.addTo(rooms, each.missingDeadLetters));
-        rooms.values().forEach(PendingRoom::require);
+        var rooms = new PendingRooms(migration, List.of());
+        imports.forEach(each -> rooms.add(each.destinations, each.missingDeadLetters));
+        rooms.require();
         Workers.forEach(imports, BrokerImport::finish);
         if (!rejections.isEmpty()) {
             throw rejections.values().iterator().next();
         }
         Workers.forEach(imports, each -> each.lateRecalls().forEach(LateRecall::repeatInArgosy));
         return imports.stream().mapToLong(each -> each.scan.items().size()).sum();
-    }
-
-    /** Fails unless each broker group has room for its copies and its pending messages. It changes nothing. */
-    void requireRoom() {
-        Map<String, PendingRoom> rooms = new TreeMap<>();
-        queues.forEach(queue -> roomOf(rooms, queue.part().brokerGroup()));
-        Workers.map(record.snapshots().keySet(), BrokerImport::new)
-                .forEach(each -> each.addTo(rooms, each.scan.items()));
-        rooms.values().forEach(PendingRoom::require);
-    }
-
-    private PendingRoom roomOf(Map<String, PendingRoom> rooms, String brokerGroup) {
-        return rooms.computeIfAbsent(brokerGroup, name -> new PendingRoom(migration, name));
     }
 
     /** Returns a sentence for each way in which the brokers have messages or recalls that Argosy lacks. It changes nothing. */
@@ -130,8 +103,7 @@ final class PendingImport {
 
         private final String broker;
         private final PendingMessages.Scan scan;
-        private final Map<String, List<QueueCopy>> ownQueues = new HashMap<>();
-        private final String brokerGroup;
+        private final PendingDestinations destinations;
         private final List<Map.Entry<Origin, QueueRead.Gap>> gaps = new CopyOnWriteArrayList<>();
         private final Map<Destination, Cursor> cursors = new ConcurrentHashMap<>();
         private final List<PendingItem> missingDeadLetters = new ArrayList<>();
@@ -141,39 +113,19 @@ final class PendingImport {
             CutOverRecord.Snapshot snapshot =
                     Objects.requireNonNull(record.snapshots().get(broker));
             this.scan = migration
-                    .broker(broker)
-                    .pending(Set.copyOf(record.topics()), Set.copyOf(record.groups()))
+                    .pendingOf(record, broker)
                     .scan(
                             snapshot.checkpoint(),
                             snapshot.endsByQueue(),
                             (queue, gap) -> gaps.add(Map.entry(new Origin(broker, queue), gap)));
-            List<QueueCopy> own = queues.stream()
-                    .filter(queue -> queue.origin().broker().equals(broker))
-                    .toList();
-            own.forEach(queue -> ownQueues
-                    .computeIfAbsent(queue.part().name(), absent -> new ArrayList<>())
-                    .add(queue));
-            this.brokerGroup = (own.isEmpty() ? queues : own).get(0).part().brokerGroup();
-        }
-
-        void addTo(Map<String, PendingRoom> rooms, List<PendingItem> items) {
-            long nowMillis = migration.clock().millis();
-            for (PendingItem item : items) {
-                Destination destination = destinationOf(item);
-                PendingRoom room = roomOf(rooms, destination.brokerGroup);
-                if (item.dueMillis() > nowMillis && !destination.isDeadLetterQueue()) {
-                    room.addDelayed(item.sizeBytes());
-                } else {
-                    room.addDue(destination.topic, item.sizeBytes());
-                }
-            }
+            this.destinations = new PendingDestinations(record, queues, broker);
         }
 
         /** Leaves the dead letters to {@link #finish}. */
         void storeDelayedMessagesAndRetries() {
             List<PendingItem> others = new ArrayList<>();
             for (PendingItem item : missingItems()) {
-                (destinationOf(item).isDeadLetterQueue() ? missingDeadLetters : others).add(item);
+                (destinations.destinationOf(item).isDeadLetterQueue() ? missingDeadLetters : others).add(item);
             }
             storeAll(others);
         }
@@ -182,21 +134,23 @@ final class PendingImport {
             for (int first = 0; first < missing.size(); first += WINDOW_COUNT) {
                 Map<Destination, List<PendingItem>> window =
                         missing.subList(first, Math.min(missing.size(), first + WINDOW_COUNT)).stream()
-                                .collect(Collectors.groupingBy(this::destinationOf));
+                                .collect(Collectors.groupingBy(destinations::destinationOf));
                 Workers.forEach(window.entrySet(), items -> storeUnlessRejected(items.getKey(), items.getValue()));
             }
         }
 
         void finish() {
             storeAll(missingDeadLetters);
-            // An unreadable record may be a pending message, and must not hold back the others.
-            gaps.forEach(gap -> migration
-                    .skips()
-                    .skip(
-                            gap.getKey(),
-                            gap.getValue().offset(),
-                            gap.getValue().detail(),
-                            gap.getValue().raw()));
+            // A cut-over is done only if --skip has accepted the gaps. Later ones hide only messages that are imported.
+            if (record.phase() != Phase.DONE) {
+                gaps.forEach(gap -> migration
+                        .skips()
+                        .skip(
+                                gap.getKey(),
+                                gap.getValue().offset(),
+                                gap.getValue().detail(),
+                                gap.getValue().raw()));
+            }
             noteUnacknowledged();
         }
 
@@ -223,11 +177,10 @@ final class PendingImport {
             for (Map.Entry<Origin, QueueRead.Gap> gap : gaps) {
                 String text = "offset " + gap.getValue().offset() + " of " + gap.getKey()
                         + " may have a pending message, but " + gap.getValue().detail();
-                // A cut-over is done only if --skip has accepted this.
-                if (record.phase() == Phase.DONE) {
-                    migration.notes().accept("warning: " + text);
-                } else {
+                if (record.phase() != Phase.DONE) {
                     problems.add(text);
+                } else if (gap.getValue().kind() != QueueRead.Gap.Kind.DELETED) {
+                    migration.notes().accept("warning: " + text);
                 }
             }
             for (PendingMessages.UnexpectedArrival arrival : scan.unexpectedArrivals()) {
@@ -235,17 +188,40 @@ final class PendingImport {
                         + new Origin(broker, arrival.queue())
                         + " after the cut-over, and Argosy lacks it; send it again");
             }
+            problems.addAll(lateDelayedMessages());
             lateRecalls().forEach(recall -> recall.problem().ifPresent(problems::add));
+            return problems;
+        }
+
+        /** Those that are due are unexpected arrivals instead. */
+        private List<String> lateDelayedMessages() {
+            PendingMessages.Scan late = migration.sentSinceSnapshot(record, broker);
+            long nowMillis = migration.clock().millis();
+            List<PendingItem> waiting = late.items().stream()
+                    .filter(item -> item.dueMillis() > nowMillis)
+                    .toList();
+            List<String> problems = new ArrayList<>();
+            new PendingLoader(late).forEachBatch(waiting, (items, batch) -> {
+                for (int i = 0; i < items.size(); i++) {
+                    problems.add("delayed message "
+                            + batch.get(i)
+                                    .record()
+                                    .map(StoredRemotingMessage::id)
+                                    .orElse("without a readable ID")
+                            + " of topic " + items.get(i).topic() + " has reached broker " + broker
+                            + " after the cut-over, and Argosy lacks it; send it again");
+                }
+            });
             return problems;
         }
 
         /** Returns them soonest first. */
         List<LateRecall> lateRecalls() {
             return scan.lateRecalls().stream()
-                    .filter(item -> !isDeleted(item.topic()))
+                    .filter(item -> !destinations.isDeleted(item.topic()))
                     .map(item -> new LateRecall(
                             migration,
-                            destinationOf(item).brokerGroup,
+                            destinations.destinationOf(item).brokerGroup(),
                             item.topic(),
                             item.dueMillis(),
                             scan.load(List.of(item)).get(0)))
@@ -256,15 +232,15 @@ final class PendingImport {
             List<PendingItem> missing = new ArrayList<>();
             Set<Destination> deleted = new LinkedHashSet<>();
             for (PendingItem item : scan.items()) {
-                if (isDeleted(originOf(item)) && !outlivesItsTopic(item)) {
+                if (destinations.isDeleted(destinations.originOf(item)) && !outlivesItsTopic(item)) {
                     continue;
                 }
-                Destination destination = destinationOf(item);
+                Destination destination = destinations.destinationOf(item);
                 String lastKey = cursorOf(destination).lastKey();
                 // A finished cut-over has stored every cursor, so this one was deleted with its topic.
                 if (lastKey.isEmpty()
                         && record.phase() == Phase.DONE
-                        && ResourceNames.isInternalTopic(destination.topic)) {
+                        && ResourceNames.isInternalTopic(destination.topic())) {
                     deleted.add(destination);
                 } else if (item.sortKey().compareTo(lastKey) > 0) {
                     missing.add(item);
@@ -272,7 +248,7 @@ final class PendingImport {
             }
             deleted.forEach(destination -> migration
                     .notes()
-                    .accept("warning: topic " + destination.topic + " in broker group " + destination.brokerGroup
+                    .accept("warning: topic " + destination.topic() + " in broker group " + destination.brokerGroup()
                             + " was deleted after the cut-over, so its messages from broker " + broker
                             + " are neither checked nor imported again"));
             return missing;
@@ -287,57 +263,11 @@ final class PendingImport {
             };
         }
 
-        /**
-         * Returns the topic to which a message was sent, or an empty string if that is none of the cut-over's. RocketMQ takes the origin
-         * of a dead letter from a property that clients set: an orderly consumer omits its namespace, and a forwarded message keeps its
-         * former topic.
-         */
-        private String originOf(PendingItem item) {
-            if (item.kind() != PendingItem.Kind.DEAD_LETTER) {
-                return item.topic();
-            }
-            return Stream.of(Namespaces.join(Namespaces.prefixOf(item.group()), item.topic()), item.topic())
-                    .filter(record.topics()::contains)
-                    .findFirst()
-                    .orElse("");
-        }
-
-        private boolean isDeleted(String topic) {
-            return !queuesByTopic.containsKey(topic) && record.topics().contains(topic);
-        }
-
-        /** Returns the copies of this broker's queues, or else all of the topic. Empty for a topic outside the cut-over. */
-        private List<QueueCopy> queuesOf(String topic) {
-            return ownQueues.getOrDefault(topic, queuesByTopic.getOrDefault(topic, List.of()));
-        }
-
-        /** Argosy's gRPC consumers have no retry topic, so what POP consumers had left becomes dead letters of their group. */
-        private Destination destinationOf(PendingItem item) {
-            return switch (item.kind()) {
-                case DELAYED, TIMER -> {
-                    List<QueueCopy> candidates = queuesOf(item.topic());
-                    QueueCopy queue = candidates.get(Math.floorMod(item.queueId(), candidates.size()));
-                    yield new Destination(queue.part().brokerGroup(), item.topic(), queue.queueId());
-                }
-                case RETRY -> new Destination(brokerGroup, SystemTopics.retryTopic(item.group()), 0);
-                case POP_UNACKNOWLEDGED, POP_RETRY, DEAD_LETTER -> {
-                    // A redrive finds only the topics of the dead letter's own broker group.
-                    List<QueueCopy> origins = queuesOf(originOf(item));
-                    yield new Destination(
-                            origins.isEmpty()
-                                    ? brokerGroup
-                                    : origins.get(0).part().brokerGroup(),
-                            SystemTopics.deadLetterTopic(item.group()),
-                            0);
-                }
-            };
-        }
-
         private Cursor cursorOf(Destination destination) {
             return cursors.computeIfAbsent(
                     destination,
                     absent -> new Cursor(
-                            destination, "pending/" + record.id() + "/" + broker + "/" + destination.queueId));
+                            destination, "pending/" + record.id() + "/" + broker + "/" + destination.queueId()));
         }
 
         private void storeUnlessRejected(Destination destination, List<PendingItem> items) {
@@ -355,40 +285,13 @@ final class PendingImport {
             }
         }
 
-        private void store(Cursor cursor, List<PendingItem> items) {
-            int done = 0;
-            while (done < items.size()) {
-                List<PendingItem> next = items.subList(done, Math.min(items.size(), done + cursor.loadCount));
-                List<StoredRemotingMessage> loaded;
-                try {
-                    loaded = scan.load(next);
-                } catch (SourceException e) {
-                    if (e.reason() != SourceException.Reason.DAMAGED) {
-                        throw e;
-                    }
-                    if (next.size() == 1) {
-                        skip(cursor, next.get(0), SourceMessage.unusable(ByteString.EMPTY, e.getMessage()));
-                        done++;
-                    }
-                    cursor.loadCount = 1;
-                    continue;
+        private void store(Cursor cursor, List<PendingItem> all) {
+            new PendingLoader(scan).forEachBatch(all, (items, batch) -> {
+                int done = 0;
+                while (done < batch.size()) {
+                    done += storeFirst(cursor, items.subList(done, items.size()), batch.subList(done, batch.size()));
                 }
-                storeLoaded(cursor, next, loaded);
-                done += next.size();
-                cursor.adaptLoadCount(loaded);
-            }
-        }
-
-        private void storeLoaded(Cursor cursor, List<PendingItem> items, List<StoredRemotingMessage> records) {
-            int done = 0;
-            while (done < items.size()) {
-                List<SourceMessage> batch = SourceMessage.firstBatchOf(records.subList(done, records.size()));
-                while (!batch.isEmpty()) {
-                    int count = storeFirst(cursor, items.subList(done, items.size()), batch);
-                    batch = batch.subList(count, batch.size());
-                    done += count;
-                }
-            }
+            });
         }
 
         /** Stores or skips at least the first message, and returns their number. */
@@ -404,17 +307,10 @@ final class PendingImport {
                 skip(cursor, items.get(0), batch.get(0));
                 return 1;
             }
-            var request = ImportMessagesRequest.newBuilder().setCursor(cursor.after(items.get(usable.size() - 1)));
-            for (int i = 0; i < usable.size(); i++) {
-                request.addMessagesBuilder()
-                        .setRecord(usable.get(i).raw())
-                        .setDueMillis(items.get(i).dueMillis())
-                        .setOriginTopic(originOf(items.get(i)))
-                        .setUnacknowledged(items.get(i).isUnacknowledged());
-            }
+            var request = destinations.requestFor(items, usable).setCursor(cursor.after(items.get(usable.size() - 1)));
             TargetTopic topic = cursor.topic();
             ImportMessagesResponse response =
-                    migration.target().importMessages(topic, cursor.destination.queueId, request);
+                    migration.target().importMessages(topic, cursor.destination.queueId(), request);
             if (!response.hasInvalidIndex()) {
                 cursor.advance(
                         request.getCursor(),
@@ -440,18 +336,14 @@ final class PendingImport {
     /** How far one broker's items for one queue are imported. One thread at a time uses it. */
     private final class Cursor {
 
-        /** The size of the messages that are loaded at a time, which bounds the memory. */
-        private static final int LOAD_BYTES = 2 << 20;
-
         final Destination destination;
-        int loadCount = 8;
 
         private Optional<TargetTopic> topic;
         private ImportRecord stored;
 
         Cursor(Destination destination, String key) {
             this.destination = destination;
-            this.topic = migration.target().find(destination.brokerGroup, destination.topic);
+            this.topic = migration.target().find(destination.brokerGroup(), destination.topic());
             this.stored = topic.map(found -> found.record(key))
                     .orElseGet(() -> ImportRecord.newBuilder().setKey(key).build());
         }
@@ -465,9 +357,9 @@ final class PendingImport {
         TargetTopic topic() {
             if (topic.isEmpty()) {
                 var request = CreateTopicRequest.newBuilder()
-                        .setName(destination.topic)
+                        .setName(destination.topic())
                         .setQueueCount(1);
-                topic = Optional.of(migration.target().create(destination.brokerGroup, request.build()));
+                topic = Optional.of(migration.target().create(destination.brokerGroup(), request.build()));
             }
             return topic.get();
         }
@@ -483,15 +375,6 @@ final class PendingImport {
                 throw CommandFailure.failed("another process is importing the pending messages of " + topic());
             }
             stored = written.toBuilder().setVersion(written.getVersion() + 1).build();
-        }
-
-        void adaptLoadCount(List<StoredRemotingMessage> loaded) {
-            int largest = loaded.stream()
-                    .mapToInt(message -> message.raw().size())
-                    .max()
-                    .orElse(1);
-            loadCount =
-                    Math.max(1, Math.min(Math.min(4 * loadCount, SourceMessage.BATCH_COUNT_MAX), LOAD_BYTES / largest));
         }
     }
 }

@@ -32,11 +32,29 @@ final class SkipPolicy {
         return count.sum();
     }
 
+    boolean isEnabled() {
+        return file != null;
+    }
+
+    /** Creates no file. */
+    void requireWritableFile() {
+        if (file != null) {
+            Path tested = Files.exists(file) ? file : file.toAbsolutePath().resolveSibling(".");
+            CommandFailure.throwUsageErrorIf(
+                    Files.isDirectory(file) || !Files.isWritable(tested),
+                    "cannot write --skip " + file + "; name a file in an existing, writable directory");
+        }
+    }
+
+    static CommandFailure failureAt(Origin origin, long offset, String reason) {
+        return CommandFailure.failed("cannot copy offset " + offset + " of " + origin + ": " + reason
+                + ". To omit such messages, repeat the command with --skip FILE");
+    }
+
     /** Saves a message durably, or fails if the option is not given. */
     synchronized void skip(Origin origin, long offset, String reason, ByteString record) {
         if (file == null) {
-            throw CommandFailure.failed("cannot copy offset " + offset + " of " + origin + ": " + reason
-                    + ". To omit such messages, repeat the command with --skip FILE");
+            throw failureAt(origin, offset, reason);
         }
         ObjectNode line = JsonDocuments.newObject()
                 .put("broker", origin.broker())

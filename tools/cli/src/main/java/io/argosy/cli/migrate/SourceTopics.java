@@ -76,9 +76,8 @@ public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String
                         "on " + entry.getKey() + ", " + each.obstacle().get());
             }
             if (each.isSealed()) {
-                return Optional.of(
-                        "it has no queues on broker " + entry.getKey()
-                                + ", as after a cut-over. If the first topic of an unfinished one was deleted, run 'argosy topic undelete'");
+                return Optional.of("it has no queues on broker " + entry.getKey() + ", as after a cut-over. "
+                        + UnrecordedSeal.REMEDY);
             }
         }
         if (settings.values().stream().map(SourceTopic::isFifo).distinct().count() > 1) {

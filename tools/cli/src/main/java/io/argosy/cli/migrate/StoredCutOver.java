@@ -23,6 +23,13 @@ final class StoredCutOver {
         return record;
     }
 
+    /** Returns the same place and version with a record that the next write stores. */
+    StoredCutOver withUnwritten(CutOverRecord next) {
+        var changed = new StoredCutOver(home, next);
+        changed.version = version;
+        return changed;
+    }
+
     Phase phase() {
         return record.phase();
     }

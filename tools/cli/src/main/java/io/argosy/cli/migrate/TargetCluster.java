@@ -224,6 +224,12 @@ final class TargetCluster {
         return call(topic.brokerGroup(), stub -> stub.importMessages(request));
     }
 
+    /** Stores nothing. A retry topic or dead-letter queue need not exist yet. */
+    ImportMessagesResponse validatePending(String brokerGroup, String topic, ImportMessagesRequest.Builder messages) {
+        ImportMessagesRequest request = messages.setName(topic).clearCondition().build();
+        return call(brokerGroup, stub -> stub.importMessages(request));
+    }
+
     /** Fails if the topic has filled its share of the storage. */
     void requireRoom(TargetTopic topic) {
         var _ = importMessages(topic, 0, ImportMessagesRequest.newBuilder().setFirstOffset(0));

@@ -8,9 +8,9 @@ import java.util.List;
 /** A topic that is sealed in RocketMQ, although Argosy has no record of a cut-over, and therefore no settings to restore. */
 record UnrecordedSeal(String topic) {
 
-    static final String REMEDY =
-            "The first topic of a cut-over holds the record: restore it with 'argosy topic undelete', and"
-                    + " repeat the command. Otherwise, restore the queue counts and permissions with 'mqadmin updateTopic'";
+    static final String REMEDY = "If Argosy was restored to an earlier time, restore the queue counts and"
+            + " permissions of the topics and their retry topics with 'mqadmin updateTopic'."
+            + " If the first topic of the cut-over, which holds the record, was deleted, run 'argosy topic undelete'. Then repeat the command";
 
     /** Reads Argosy after RocketMQ, because a cut-over writes its record before it seals. */
     static List<UnrecordedSeal> find(SourceTopics source, TargetCluster target, Collection<String> topics) {

@@ -51,7 +51,7 @@ final class CutOverConsumersTest extends MigrationFixture {
     @Test
     void consumerWhoseOffsetRisesAfterThePlanStopsTheCutOverBeforeTheSeal() {
         followAReadTopic();
-        var cutOver = new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO);
+        var cutOver = new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO, Set.of());
 
         assertThatThrownBy(() -> cutOver.run(List.of(topic), Set.of(), _ -> a().commit(group, topic, 1, 2)))
                 .hasMessageContaining("consumer group " + group + " is still reading");
@@ -64,7 +64,7 @@ final class CutOverConsumersTest extends MigrationFixture {
         String deadLetters = SystemTopics.deadLetterTopic(group);
         a().commit(reader, deadLetters, 0, 1);
         followAReadTopic();
-        var cutOver = new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO);
+        var cutOver = new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO, Set.of());
 
         assertThatThrownBy(() -> cutOver.run(List.of(topic), Set.of(), _ -> a().commit(reader, deadLetters, 0, 2)))
                 .hasMessageContaining("consumer group " + reader + " is still reading");

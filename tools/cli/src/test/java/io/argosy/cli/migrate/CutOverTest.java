@@ -34,6 +34,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,16 +83,6 @@ final class CutOverTest extends MigrationFixture {
         assertThat(a().topics.get(topic)).isEqualTo(SourceTopic.of(topic, 2));
         assertThat(b().topics.get(topic)).isEqualTo(SourceTopic.of(topic, 1));
         assertThat(a().topics.values()).noneMatch(SourceTopic::isSealed);
-    }
-
-    /** Runs the action before the first request of that name. */
-    private void before(String request, Runnable action) {
-        var isDone = new AtomicBoolean();
-        source.beforeRequest = name -> {
-            if (name.equals(request) && isDone.compareAndSet(false, true)) {
-                action.run();
-            }
-        };
     }
 
     @Test
@@ -226,7 +217,7 @@ final class CutOverTest extends MigrationFixture {
     @Test
     void queueThatIsAddedDuringTheConfirmationStopsTheCutOverBeforeTheSeal() {
         followATopicWithPendingMessages();
-        var cutOver = new CutOver(migration(), Duration.ZERO, Duration.ZERO);
+        var cutOver = new CutOver(migration(), Duration.ZERO, Duration.ZERO, Set.of());
 
         assertThatThrownBy(() -> cutOver.run(
                         List.of(topic), Set.of(), plan -> a().create(topic, 3).send(topic, 2, 1)))
@@ -599,17 +590,33 @@ final class CutOverTest extends MigrationFixture {
     }
 
     @Test
-    void invalidPendingMessageStopsTheImportUntilItIsSkipped() {
+    void pendingMessageThatBecomesInvalidAfterTheChecksStopsTheImportUntilItIsSkipped() {
         followATopicWithPendingMessages();
-        a().addPending(PendingItem.Kind.DELAYED, site.clock().millis(), topic, 0, "", "");
+        a().addPending(PendingItem.Kind.DELAYED, site.clock().millis(), topic, 0, "", "x".repeat(2000));
+        beforeTheImport(
+                () -> site.run("topic alter --max-message-bytes 1KiB", topic).assertSucceeded());
 
         assertThatThrownBy(this::cutOver)
-                .hasMessageContainingAll("the body is empty", "--skip FILE", "point of no return");
+                .hasMessageContainingAll("--max-message-bytes", "--skip FILE", "point of no return");
         skips = skippingTo(directory.resolve(topic + ".jsonl"));
         cutOver();
 
         assertThat(skips.count()).isOne();
         assertIsMigrated();
+    }
+
+    /** Runs the action after the opening, before the pending messages are read. */
+    private void beforeTheImport(Runnable action) {
+        var once = new ConcurrentHashMap<String, Boolean>();
+        source.beforeRequest = name -> {
+            if (name.equals("scan") && target.state().isSwitched(topic)) {
+                // The scans of the other brokers wait for the action.
+                once.computeIfAbsent(name, _ -> {
+                    action.run();
+                    return true;
+                });
+            }
+        };
     }
 
     @Test
@@ -704,8 +711,7 @@ final class CutOverTest extends MigrationFixture {
         a().addPending(PendingItem.Kind.DEAD_LETTER, site.clock().millis(), topic, -1, group, "x".repeat(2_200_000));
         a().addPending(PendingItem.Kind.DELAYED, site.clock().millis(), topic, 0, "", "due");
         follow();
-        before(
-                "seal",
+        beforeTheImport(
                 () -> site.run("namespace alter later --storage 2MiB --yes").assertSucceeded());
 
         assertThatThrownBy(this::cutOver).hasMessageContainingAll("namespace later", "point of no return");
@@ -876,6 +882,16 @@ final class CutOverTest extends MigrationFixture {
         assertThat(target.describe(List.of(topic))).isEmpty();
     }
 
+    private void fillTheLimitOnPendingMessages(long dueMillis) {
+        var timer = new StoredRemotingMessageBuilder(topic, 0, 0).id("large").body("x".repeat(2_500_000));
+        for (String key : List.of("first", "second")) {
+            var request =
+                    ImportMessagesRequest.newBuilder().setCursor(part("g1").record(key));
+            request.addMessagesBuilder().setRecord(timer.encode()).setDueMillis(dueMillis);
+            target.importMessages(part("g1"), 0, request);
+        }
+    }
+
     /** The share of a topic is 4.5 MiB. */
     private void addLargeTimers(long dueMillis) {
         a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
@@ -886,7 +902,7 @@ final class CutOverTest extends MigrationFixture {
     void timersThatExceedTheLimitAfterTheCheckHoldBackNoOtherQueue() {
         a().create(topic, 1).commit(group, topic, 0, 0);
         long dueMillis = site.clock().millis() + Duration.ofDays(1).toMillis();
-        before("seal", () -> addLargeTimers(dueMillis));
+        beforeTheImport(() -> fillTheLimitOnPendingMessages(dueMillis));
         // These put the dead letter beyond the first window of the import.
         for (int i = 0; i < 2048; i++) {
             a().addPending(PendingItem.Kind.TIMER, dueMillis + 1, topic, 0, "", "later");

@@ -30,6 +30,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** A RocketMQ cluster in memory, whose data and faults a test sets directly. */
@@ -102,6 +103,7 @@ final class InMemoryRocketMq implements SourceCluster {
         final Set<Map.Entry<String, SourceQueue>> waitingPops = ConcurrentHashMap.newKeySet();
         final List<OpenTransaction> openTransactions = new CopyOnWriteArrayList<>();
         final List<UnexpectedArrival> unexpectedArrivals = new CopyOnWriteArrayList<>();
+        final List<QueueRead.Gap> pendingGaps = new CopyOnWriteArrayList<>();
         private final List<PendingItem> lateRecalls = new CopyOnWriteArrayList<>();
         final AtomicInteger writeCount = new AtomicInteger();
         final AtomicInteger masterEpoch = new AtomicInteger();
@@ -333,22 +335,37 @@ final class InMemoryRocketMq implements SourceCluster {
             deadLetterReaders = readers;
             boolean isSealed = topics.values().stream().anyMatch(SourceTopic::isSealed);
             beforeRequest.accept(isSealed ? "checkpoint" : "checkpointBeforeSeal");
-            return "checkpoint of " + name;
+            return Integer.toString(pending.size());
         }
 
         @Override
         public Scan scan(String checkpoint, Map<SourceQueue, Long> ends, BiConsumer<SourceQueue, QueueRead.Gap> onGap) {
+            pendingGaps.forEach(gap -> onGap.accept(new SourceQueue("SCHEDULE_TOPIC_XXXX", 0), gap));
             return scan(checkpoint, ends);
         }
 
         @Override
         public Scan scan(String checkpoint, Map<SourceQueue, Long> recordedEnds) {
             beforeRequest.accept("scan");
+            return scanOf(item -> !wasSentSince(checkpoint, item));
+        }
+
+        @Override
+        public Scan scanSentSince(String checkpoint, BiConsumer<SourceQueue, QueueRead.Gap> onGap) {
+            beforeRequest.accept("scanSentSince");
+            return scanOf(item -> wasSentSince(checkpoint, item));
+        }
+
+        private static boolean wasSentSince(String checkpoint, PendingItem item) {
+            return item.group().isEmpty() && item.storedOffset() >= Long.parseLong(checkpoint);
+        }
+
+        private Scan scanOf(Predicate<PendingItem> isItem) {
             return new Scan() {
                 @Override
                 public List<PendingItem> items() {
                     return pending.keySet().stream()
-                            .filter(item -> !lateRecalls.contains(item))
+                            .filter(item -> isItem.test(item) && !lateRecalls.contains(item))
                             .toList();
                 }
 

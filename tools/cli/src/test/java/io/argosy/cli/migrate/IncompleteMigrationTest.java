@@ -14,6 +14,7 @@ final class IncompleteMigrationTest extends MigrationFixture {
 
     @Test
     void verifyReportsABrokerThatWasDownDuringTheMigration() {
+        source.clusterName = topic;
         InMemoryRocketMq.Broker absent = b();
         for (InMemoryRocketMq.Broker broker : List.of(a(), absent)) {
             broker.create(topic, 1).send(topic, 0, 2);

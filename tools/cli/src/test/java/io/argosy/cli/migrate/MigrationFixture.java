@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -46,6 +47,7 @@ abstract class MigrationFixture {
     String group = topic + "-billing";
     BrokerMapping mapping = mappingOf("a=g1", "b=g2");
     SkipPolicy skips = new SkipPolicy();
+    Set<String> ignoredBrokers = Set.of();
 
     @BeforeAll
     static void startCluster() throws Exception {
@@ -84,6 +86,16 @@ abstract class MigrationFixture {
         return source.broker("b");
     }
 
+    /** Runs the action before the first request of that name. */
+    void before(String request, Runnable action) {
+        var isDone = new AtomicBoolean();
+        source.beforeRequest = name -> {
+            if (name.equals(request) && isDone.compareAndSet(false, true)) {
+                action.run();
+            }
+        };
+    }
+
     Migration migration() {
         return new Migration(source, target, new RateLimiter(0), skips, site.clock(), notes::add);
     }
@@ -97,7 +109,7 @@ abstract class MigrationFixture {
     }
 
     CutOver.Result cutOver(String... ignoredGroups) {
-        return new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO)
+        return new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO, ignoredBrokers)
                 .run(List.of(topic), Set.of(ignoredGroups), plan -> notes.add(plan.describe()));
     }
 

@@ -33,6 +33,12 @@ final class StoredRecordsTest {
     }
 
     @Test
+    void knownBrokersAreRead() throws IOException {
+        assertThat(decode("{\"names\":[\"a\",\"b\"]}", KnownBrokers.class).names())
+                .containsExactly("a", "b");
+    }
+
+    @Test
     void progressIsRead() throws IOException {
         String stored = """
                 {"queues":{"3":{"verifiedOffset":5000000000,"skipped":2}}}

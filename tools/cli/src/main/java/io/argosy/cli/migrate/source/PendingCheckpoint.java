@@ -25,6 +25,18 @@ record PendingCheckpoint(
         return ranges.getOrDefault(queue, new Bounds(0, 0));
     }
 
+    /** Returns the queues in which delayed messages wait. */
+    List<SourceQueue> delayQueues() {
+        List<SourceQueue> queues = new ArrayList<>();
+        for (int id = 0; id < levelMillis.size(); id++) {
+            queues.add(new SourceQueue(SystemTopics.DELAY_LEVELS, id));
+        }
+        if (timerSlotMillis > 0) {
+            queues.add(SystemTopics.TIMERS);
+        }
+        return queues;
+    }
+
     String encode() {
         List<String> words = new ArrayList<>(List.of(
                 VERSION,

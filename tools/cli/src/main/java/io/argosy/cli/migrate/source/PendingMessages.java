@@ -72,6 +72,12 @@ public interface PendingMessages {
     Scan scan(String checkpoint, Map<SourceQueue, Long> recordedEnds);
 
     /**
+     * Finds the delayed messages that producers have sent to the topics since the checkpoint, whether they are delivered or not. It reads
+     * only the newer records.
+     */
+    Scan scanSentSince(String checkpoint, BiConsumer<SourceQueue, QueueRead.Gap> onGap);
+
+    /**
      * Scans like {@link #scan(String, Map)}, which fails at a record that may be pending and cannot be read. This method
      * reports such a record to {@code onGap} instead, and omits it if that returns.
      */

@@ -1,5 +1,6 @@
 package io.argosy.cli.migrate.source;
 
+import com.google.protobuf.ByteString;
 import io.argosy.cli.migrate.source.PendingItem.Kind;
 import io.argosy.cli.migrate.source.PendingMessages.UnexpectedArrival;
 import io.argosy.cli.migrate.source.QueueRead.Gap;
@@ -8,6 +9,7 @@ import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -37,6 +40,8 @@ final class PendingScan implements PendingMessages.Scan {
     private final ExpectedDeliveries deliveries;
     private final List<PendingItem> items = new ArrayList<>();
     private final List<PendingItem> lateRecalls = new ArrayList<>();
+
+    private final Map<PendingItem, Long> deadLetterIdentities = new HashMap<>();
 
     /** Lets the items share one instance of each topic name. */
     private final Map<String, String> names = new HashMap<>();
@@ -91,25 +96,83 @@ final class PendingScan implements PendingMessages.Scan {
             }
         });
         scan.addUnacknowledged(receipts);
-        // Several readers can hold the same dead letter.
-        Set<PendingItem> deadLetters = new HashSet<>();
-        scan.deliveries.removeUndelivered().stream()
-                .filter(item -> item.kind() != Kind.DEAD_LETTER || deadLetters.add(item))
-                .forEach(scan.items::add);
+        scan.items.addAll(scan.deliveries.removeUndelivered());
+        scan.removeRepeatedDeadLetters();
         scan.items.sort(PendingItem.ORDER);
         return scan;
+    }
+
+    static PendingScan ofSentSince(
+            RocketMqBroker broker, Set<String> topics, PendingCheckpoint earlier, BiConsumer<SourceQueue, Gap> onGap) {
+        List<SourceQueue> queues = earlier.delayQueues();
+        List<SourceBroker.Bounds> bounds = broker.bounds(queues);
+        Map<SourceQueue, SourceBroker.Bounds> ranges = new TreeMap<>();
+        for (int i = 0; i < queues.size(); i++) {
+            long start =
+                    Math.max(bounds.get(i).start(), earlier.range(queues.get(i)).end());
+            ranges.put(
+                    queues.get(i), new SourceBroker.Bounds(start, bounds.get(i).end()));
+        }
+        var added = new PendingCheckpoint(
+                earlier.timerReadMillis(), earlier.timerSlotMillis(), earlier.levelMillis(), ranges);
+        var scan = new PendingScan(broker, topics, new GroupTopics(topics, Set.of(), Set.of()), added, Map.of(), onGap);
+        var timers = new TimerRecords(added);
+        ranges.forEach((queue, range) -> broker.reader()
+                .scan(
+                        queue,
+                        range.start(),
+                        range.end(),
+                        record -> {
+                            if (!queue.equals(SystemTopics.TIMERS)) {
+                                scan.addDelayed(queue, record);
+                            } else if (!TimerRecords.isRolledCopy(record.properties())) {
+                                scan.addTimer(record, timers, _ -> {
+                                    // No producer sends the records of POP consumers.
+                                });
+                            }
+                        },
+                        scan::reportUnlessDeleted));
+        timers.reportTo(scan.deliveries);
+        scan.items.addAll(scan.deliveries.removeUndelivered());
+        scan.items.sort(PendingItem.ORDER);
+        return scan;
+    }
+
+    /**
+     * Several readers can hold a dead letter, in its queue or in their retry topics. A queue can also have identical dead letters, so the
+     * topic with the most copies shows how many there are.
+     */
+    private void removeRepeatedDeadLetters() {
+        Map<Long, Map<String, Set<PendingItem>>> copiesByTopic = new HashMap<>();
+        for (PendingItem item : items) {
+            Long identity = deadLetterIdentities.get(item);
+            if (identity != null) {
+                copiesByTopic
+                        .computeIfAbsent(identity, _ -> new TreeMap<>())
+                        .computeIfAbsent(item.storedIn().topic(), _ -> new HashSet<>())
+                        .add(item);
+            }
+        }
+        items.removeIf(deadLetterIdentities::containsKey);
+        deadLetterIdentities.clear();
+        copiesByTopic
+                .values()
+                .forEach(copies -> items.addAll(Collections.max(copies.values(), Comparator.comparingInt(Set::size))));
     }
 
     private void addUnread(GroupTopics.Owner owner, SourceQueue queue, StoredRemotingMessage record) {
         // A dead letter that its reader is going to retry returns to its dead-letter queue.
         items.add(groupTopics
-                .groupOfDeadLetters(owner.topic())
+                .groupOfDeadLetters(groupTopics.originOf(queue.topic()))
                 .map(group -> deadLetterItem(group, queue, record))
                 .orElseGet(() -> unreadItem(owner, queue, record)));
     }
 
     private PendingItem deadLetterItem(String group, SourceQueue queue, StoredRemotingMessage record) {
-        return unreadItem(new GroupTopics.Owner(Kind.DEAD_LETTER, group, ""), queue, record);
+        PendingItem item = unreadItem(new GroupTopics.Owner(Kind.DEAD_LETTER, group, ""), queue, record);
+        deadLetterIdentities.put(
+                item, MessageIdentity.ofPopRetry(group + ' ' + bodyOf(record).hashCode(), record, record.properties()));
+        return item;
     }
 
     private PendingItem unreadItem(GroupTopics.Owner owner, SourceQueue queue, StoredRemotingMessage record) {
@@ -127,13 +190,15 @@ final class PendingScan implements PendingMessages.Scan {
     }
 
     private static int uncompressedSizeOf(StoredRemotingMessage record) {
+        return record.raw().size() - record.body().size() + bodyOf(record).size();
+    }
+
+    private static ByteString bodyOf(StoredRemotingMessage record) {
         try {
-            return record.raw().size()
-                    - record.body().size()
-                    + ImportedContent.body(record).size();
+            return ImportedContent.body(record);
         } catch (IllegalArgumentException e) {
-            // The import reports such a body.
-            return record.raw().size();
+            // The cut-over reports such a body when it checks the message.
+            return record.body();
         }
     }
 
@@ -207,19 +272,20 @@ final class PendingScan implements PendingMessages.Scan {
                         Math.max(
                                 retained.end(),
                                 checkpoint.range(SystemTopics.TIMERS).end()),
-                        record -> addTimer(record, timers, receipts),
+                        record -> addTimer(record, timers, receipts::add),
                         this::reportUnlessDeleted);
         timers.reportTo(deliveries);
         lateRecalls.addAll(timers.lateRecalls());
     }
 
-    private void addTimer(StoredRemotingMessage record, TimerRecords timers, PopReceipts receipts) {
+    private void addTimer(
+            StoredRemotingMessage record, TimerRecords timers, Consumer<StoredRemotingMessage> onPopRecord) {
         Map<String, String> properties = record.properties();
         if (timers.addIfRecall(record, properties) || !timers.wasWaiting(record, properties)) {
             return;
         }
         if (properties.getOrDefault(MessageIdentity.REAL_TOPIC, "").startsWith(SystemTopics.REVIVE_PREFIX)) {
-            receipts.add(record);
+            onPopRecord.accept(record);
         }
         destinationOf(properties).ifPresent(destination -> {
             long identity = deliveries.identityIn(destination, record, properties);

@@ -196,6 +196,11 @@ final class RocketMqPendingMessages implements PendingMessages {
     }
 
     @Override
+    public Scan scanSentSince(String checkpoint, BiConsumer<SourceQueue, QueueRead.Gap> onGap) {
+        return PendingScan.ofSentSince(broker, topics, PendingCheckpoint.decode(checkpoint), onGap);
+    }
+
+    @Override
     public Scan scan(String checkpoint, Map<SourceQueue, Long> recordedEnds) {
         return scan(checkpoint, recordedEnds, (queue, gap) -> {
             throw gap.toException(broker.name(), queue, "Make another replica the master, or skip it with --skip");

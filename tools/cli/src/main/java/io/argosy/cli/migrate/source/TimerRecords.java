@@ -55,7 +55,11 @@ final class TimerRecords {
     /** A copy from after the checkpoint counts too, because retention may have deleted the original since. */
     boolean wasWaiting(StoredRemotingMessage record, Map<String, String> properties) {
         return isUnprocessed(record, properties)
-                && (record.queueOffset() < outsideWheel.end() || number(properties, ROLLS) > 0);
+                && (record.queueOffset() < outsideWheel.end() || isRolledCopy(properties));
+    }
+
+    static boolean isRolledCopy(Map<String, String> properties) {
+        return number(properties, ROLLS) > 0;
     }
 
     private boolean isUnprocessed(StoredRemotingMessage record, Map<String, String> properties) {

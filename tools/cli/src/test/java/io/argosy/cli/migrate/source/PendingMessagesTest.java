@@ -187,6 +187,26 @@ final class PendingMessagesTest {
     }
 
     @Test
+    void onlyNewSendsCountAsSentSinceACheckpoint() {
+        delay("old", 100_000);
+        timer("old-timer", 500_000, "TAGS=a");
+        cutOver();
+        timer("old-timer", 500_000, "TIMER_ROLL_TIMES=1");
+        delay("new", 101_000);
+        timer("new-timer", 600_000, "TAGS=a");
+        timer("recalled", 700_000, "TAGS=a");
+        timer("recall", 700_000, "TIMER_DEL_UNIQKEY=recalled");
+        store(TEN_SECONDS, "foreign", 101_000, "REAL_TOPIC=others", "REAL_QID=0");
+        store(TEN_SECONDS, "retry", 101_000, "REAL_TOPIC=%RETRY%workers", "REAL_QID=0");
+
+        Scan scan = pending.scanSentSince(checkpoint, (_, gap) -> {
+            throw new AssertionError(gap);
+        });
+
+        assertThat(describe(scan)).containsExactly("DELAYED jobs 0  new", "TIMER jobs 0  new-timer");
+    }
+
+    @Test
     void retryThatIsBothWaitingAndUnreadCountsOnce() {
         store(new SourceQueue("%DLQ%workers", 0), "dead", 1, "RETRY_TOPIC=%RETRY%workers_jobs");
         for (String body : List.of("read", "unread", "waiting")) {
@@ -258,6 +278,23 @@ final class PendingMessagesTest {
 
         List.of("held", "held", "unread").forEach(body -> store(readerRetries, body, 308_000, "RETRY_TOPIC=jobs"));
         assertThat(withReaders.scan(position, Map.of()).unexpectedArrivals()).isEmpty();
+    }
+
+    @Test
+    void deadLetterThatWaitsForTheRetriesOfItsReadersIsPendingOnce() {
+        var deadLetters = new SourceQueue("%DLQ%workers", 0);
+        List.of("retried-by-both", "unread", "twin", "twin").forEach(body -> store(deadLetters, body, 1));
+        rocketMq.commitOffset("repair", deadLetters, 4);
+        rocketMq.commitOffset("audit", deadLetters, 1);
+        var retries = new SourceQueue("%RETRY%repair_%DLQ%workers", 0);
+        List.of("retried-by-both", "unread", "twin").forEach(body -> store(retries, body, 2));
+        store(retries, "same-id", 2, "UNIQ_KEY=unread");
+        store(new SourceQueue("%RETRY%audit_%DLQ%workers", 0), "retried-by-both", 3);
+        PendingMessages withReaders = broker.pending(Set.of("jobs"), Set.of("workers", "repair", "audit"));
+
+        assertThat(describe(withReaders.scan(withReaders.checkpoint(), Map.of())))
+                .map(text -> text.substring(text.lastIndexOf(' ') + 1))
+                .containsExactlyInAnyOrder("retried-by-both", "unread", "twin", "twin", "same-id");
     }
 
     @Test
