@@ -232,11 +232,12 @@ final class FollowTest extends MigrationFixture {
     @Test
     void topicOfOneBrokerStaysInItsBrokerGroupUnlessItIsMapped() {
         source = new InMemoryRocketMq(site.clock(), "g1");
+        source.clusterName = "OneBroker";
         source.broker("g1").create(topic, 2).send(topic, 1, 1);
         site.run("topic create --queues 2 --broker-group g2", topic).assertSucceeded();
 
         mapping = mappingOf("g1=g1");
-        assertThatThrownBy(this::follow).hasMessageContaining("would get no queue");
+        assertThatThrownBy(this::follow).hasMessageContainingAll("would get no queue", "broker that is down");
         mapping = mappingOf();
         follow();
 
