@@ -191,7 +191,6 @@ final class RemotingMessageCodec {
             String name = property.getKey();
             String value = property.getValue();
             if (DROPPED_PROPERTIES.contains(name)
-                    || (ordered && name.equals(RemotingProperties.ORDER_KEY))
                     || (system.hasPriority() && name.equals(PRIORITY_PROPERTY))
                     || (name.equals(RemotingProperties.WAIT_FOR_STORE) && value.equals("true"))) {
                 continue;

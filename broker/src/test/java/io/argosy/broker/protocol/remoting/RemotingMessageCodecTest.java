@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.broker.state.message.DeliveryMetadata;
-import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.remoting.RemotingProperties;
@@ -201,18 +200,6 @@ class RemotingMessageCodecTest {
                         .getSystemProperties()
                         .getMessageGroup())
                 .isEqualTo("order-7");
-    }
-
-    @Test
-    void messageGroupIsAPropertyOnlyForRemotingConsumers() {
-        RemotingMessageCodec.SentMessage sent =
-                sentMessage(0, ByteString.copyFromUtf8("x"), "__SHARDINGKEY", "order-7");
-
-        var stored = RemotingMessageCodec.toStoredMessage(sent, true, DelayLevels.DEFAULT, NOW);
-
-        assertThat(stored.getUserPropertiesMap()).doesNotContainKey("__SHARDINGKEY");
-        assertThat(RemotingMessageCodec.properties(stored, ClassicPart.getDefaultInstance(), "c"))
-                .containsEntry("__SHARDINGKEY", "order-7");
     }
 
     @Test
