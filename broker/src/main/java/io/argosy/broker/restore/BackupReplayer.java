@@ -12,6 +12,7 @@ import io.argosy.archive.EntryReader;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.RestorePlan;
+import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.log.HistoryFileName;
@@ -474,10 +475,20 @@ final class BackupReplayer implements Closeable {
         // The current timeline stands in for the one of that time only if it has inherited all of its entries.
         // Otherwise the plan of the earlier one fails, and names the nearest restorable time.
         Timeline earlier = begun.get(begun.size() - 1);
-        return current.planRestoreAt(toMillis).end().timeMillis()
-                        < earlier.head().lastPosition().timeMillis()
-                ? earlier
-                : current;
+        return canStandIn(current, earlier.head(), toMillis) ? current : earlier;
+    }
+
+    /** Returns whether the current timeline has all backed-up entries of a time that follows the end of an earlier one. */
+    private static boolean canStandIn(Timeline current, JournalHead earlier, long toMillis) throws IOException {
+        RestorePlan plan = current.planRestoreAt(toMillis);
+        long earlierEndMillis = earlier.lastPosition().timeMillis();
+        boolean wasReset = earlier.seal().isPresent() && earlier.seal().get().reason() == Seal.Reason.RESET;
+        boolean hasOtherOwner = !current.head().owner().equals(earlier.owner());
+        if (wasReset && hasOtherOwner && earlier.checkpoints().contains(plan.checkpoint())) {
+            // This fork lacks the entries that the earlier owner uploaded only after its reset.
+            return plan.end().timeMillis() > earlierEndMillis;
+        }
+        return plan.end().timeMillis() >= earlierEndMillis;
     }
 
     /** Names the newest restorable timeline if the current one has no checkpoint yet, as after a reset of the backup. */

@@ -973,6 +973,21 @@ final class PromoterTest {
     }
 
     @Test
+    void forkByAnotherBrokerGroupDoesNotStandInForATimeBeforeAReset() throws Exception {
+        long endIndex = appendAt(START_MILLIS + 1_000).index();
+        archive.seal(TIMELINE_1, RESET_SEAL);
+        var successor = new TimelineOwner(new UUID(2, 2), 0);
+        primaryJournal = archive.forkTimeline(TIMELINE_2, successor, TIMELINE_1, endIndex, START_MILLIS + 9_000);
+        appendAt(START_MILLIS + 9_000);
+        restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 2_000));
+
+        assertRejected(
+                startStandby(Optional.empty()),
+                COPY_REQUEST,
+                "restorable time is " + Instant.ofEpochMilli(START_MILLIS + 1_000));
+    }
+
+    @Test
     void timeDuringAFailoverIsRestorable() throws Exception {
         restoreBetweenTimelinesThatForkAt(3);
 

@@ -92,9 +92,6 @@ class OperatorSeedsTest {
     void restoreToTheLastMillisecondBeforeAResetNamesItsLastEntry() {
         assertThat(runWithoutViolation(81_323_738).describe())
                 .containsSubsequence("in entry 15", "runs RESET", "(entry 14); everything later is discarded");
-        assertThat(runWithoutViolation(94_195_347).describe())
-                .containsSubsequence(
-                        "in entry 23", "runs RESET", "as a salvage", "(entry 21); everything later is discarded");
     }
 
     @Test
@@ -135,6 +132,14 @@ class OperatorSeedsTest {
     void takeOverToAnExpiredTimeKeepsNoFileWithoutAnObject() {
         assertThat(runWithoutViolation(51_821_677).describe())
                 .containsSubsequence("deletes the messages up to entry 93", "is promoted at entry 109");
+    }
+
+    @Test
+    void forkOfATimelineThatWasResetDoesNotStandInForALaterTime() {
+        assertThat(runWithoutViolation(14_731_517).describe())
+                .containsSubsequence("is promoted at entry 38", "to 2023-11-14T22:13:33.126Z", "is not promoted");
+        assertThat(runWithoutViolation(94_195_347).describe())
+                .containsSubsequence("in entry 23", "runs RESET", "as a salvage", "is after its last restorable entry");
     }
 
     @Test
