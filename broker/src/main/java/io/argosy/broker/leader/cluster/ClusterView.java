@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** An immutable view of the other broker groups. */
 public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
@@ -58,14 +57,6 @@ public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
             }
         }
         return true;
-    }
-
-    /** Returns whether the topic was immovable in the named peer's last report. */
-    boolean hostsImmovable(String peerName, String topic) {
-        return peers.stream()
-                .filter(peer -> peer.listing.name().equals(peerName))
-                .flatMap(peer -> Stream.ofNullable(peer.topics.get(topic)))
-                .anyMatch(HostedTopic::immovable);
     }
 
     /** Returns whether all peers have reported no copy of a pinned topic. A part does not count, because its owner deletes it. */

@@ -1,8 +1,12 @@
 package io.argosy.broker.leader.cluster;
 
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.PeerTopic;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsQuery;
 import io.argosy.broker.leader.cluster.Members.Member;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.ArrayList;
@@ -94,7 +98,7 @@ public final class TopicSurveyor {
 
     /**
      * Returns the other copy with the newest settings, among those that were last changed before that time. A host that is down
-     * counts with its remembered settings. It makes no call for a topic with one host.
+     * counts with its remembered settings. It makes no call for a topic that no other broker group may host.
      */
     public CompletableFuture<Optional<TopicView>> findNewestCopy(String topic, long beforeMillis) {
         List<String> hosts = members.nameServers().placements(topic).stream()
@@ -105,21 +109,51 @@ public final class TopicSurveyor {
                 .filter(member -> hosts.contains(member.name()))
                 .toList();
         return survey(topic, others, Optional.empty(), /* isHurried= */ true)
-                .thenApply(copies -> Stream.concat(copies.topics(), rememberedCopies(topic))
-                        .filter(copy -> copy.changedMillis() < beforeMillis)
-                        .max(Comparator.comparingLong(TopicView::changedMillis)));
+                .thenCombine(
+                        rememberedCopies(topic),
+                        (copies, remembered) -> Stream.concat(copies.topics(), remembered.stream())
+                                .filter(copy -> copy.changedMillis() < beforeMillis)
+                                .max(Comparator.comparingLong(TopicView::changedMillis)));
     }
 
-    /** An operator who has replaced an immovable topic has also replaced its settings. */
-    private Stream<TopicView> rememberedCopies(String topic) {
-        return recall(topic, Optional.empty()).downHosts().stream()
-                .filter(host -> !members.view().hostsImmovable(host, topic))
-                .flatMap(host -> Stream.ofNullable(
-                        broker.state().peerSettings().settingsOf(host).get(topic)))
-                .map(command -> TopicView.of(
-                        topic,
-                        0,
-                        ConfigureTopic.decode(command.asReadOnlyByteBuffer()).settings()));
+    private CompletableFuture<List<TopicView>> rememberedCopies(String topic) {
+        List<CompletableFuture<List<ByteString>>> records = recall(topic, Optional.empty()).downHosts().stream()
+                .flatMap(host -> findRecords(new PeerTopic(host, topic)))
+                .toList();
+        return CompletableFuture.allOf(records.toArray(CompletableFuture[]::new))
+                .thenApply(_ -> records.stream()
+                        .flatMap(found -> found.resultNow().stream())
+                        .map(command -> ConfigureTopic.decode(command.asReadOnlyByteBuffer()))
+                        .map(command -> TopicView.of(topic, 0, command.settings()))
+                        .toList());
+    }
+
+    /** A broker group that has joined or returned during the host's outage has no record, and asks the others for theirs. */
+    private Stream<CompletableFuture<List<ByteString>>> findRecords(PeerTopic wanted) {
+        ByteString own = broker.state().peerSettings().settingsOf(wanted.host()).get(wanted.topic());
+        if (own != null) {
+            return Stream.of(CompletableFuture.completedFuture(List.of(own)));
+        }
+        if (!broker.state().features().isOn(Feature.PEER_TOPICS)) {
+            return Stream.empty();
+        }
+        return members.list().stream()
+                .filter(member ->
+                        !member.name().equals(wanted.host()) && !members.view().isUnresponsive(member.name()))
+                .flatMap(member -> member.address().stream())
+                .map(address -> askForRecord(address, wanted));
+    }
+
+    private CompletableFuture<List<ByteString>> askForRecord(String address, PeerTopic wanted) {
+        return broker.network()
+                .listSettings(
+                        address,
+                        SettingsQuery.ofRecord(wanted, broker.state().features().current()))
+                .thenApply(page -> page.copies())
+                .exceptionally(failure -> {
+                    log.debug("a broker group has not sent its record address={} record={}", address, wanted, failure);
+                    return List.of();
+                });
     }
 
     /**

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.sync;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster.Dependencies;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.PeerTopic;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsPage;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsQuery;
 import io.argosy.broker.state.ReplicatedState;
@@ -56,6 +57,11 @@ public final class TopicAndGroupSettingsSync {
         int sharedLevel = Math.min(query.featureLevel(), state.features().current());
         // The revision also changes when more settings are included, so that the caller fetches them.
         long revision = revisionBase + (Feature.LEVEL_SUPPORTED + 1) * settings.revision() + sharedLevel;
+        PeerTopic wanted = query.wantedRecord().orElse(null);
+        if (wanted != null) {
+            ByteString record = state.peerSettings().settingsOf(wanted.host()).get(wanted.topic());
+            return new SettingsPage(revision, sharedLevel, record == null ? List.of() : List.of(record), "");
+        }
         if (query.knownRevision() == revision) {
             return new SettingsPage(revision, sharedLevel, List.of(), "");
         }

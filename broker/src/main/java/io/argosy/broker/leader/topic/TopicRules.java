@@ -203,7 +203,8 @@ public final class TopicRules {
 
     private String replacementWarning(String host) {
         return "topic " + name + " was last hosted on broker group " + host
-                + ", which is down, so it exists twice if that broker group returns. " + OutageRemedy.of(host);
+                + ", which is down, so it exists twice if that broker group returns. Its settings can replace those of"
+                + " this copy. " + OutageRemedy.of(host);
     }
 
     private Accepted alter(Alter requested) {

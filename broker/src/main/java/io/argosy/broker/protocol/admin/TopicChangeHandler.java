@@ -211,13 +211,15 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
     void alter(AlterTopicRequest request, AdminCall<AlterTopicResponse> call) {
         if (request.getCheckReserveOnly()) {
             preview(request, call);
-        } else {
-            run(call)
-                    .alter(
-                            request,
-                            plan -> call.reserveQueues(request.getName(), queuesOf(plan)),
-                            plan -> configure(request, plan, call));
+            return;
         }
+        run(call)
+                .adoptNewestSettings(
+                        request,
+                        run -> run.alter(
+                                request,
+                                plan -> call.reserveQueues(request.getName(), queuesOf(plan)),
+                                plan -> configure(request, plan, call)));
     }
 
     private void configure(AlterTopicRequest request, Accepted plan, AdminCall<AlterTopicResponse> call) {
@@ -255,9 +257,14 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 return request.hasPreview() ? super.backlogProblem(before, after) : Optional.empty();
             }
         };
-        var run = new TopicChangeRun(broker, clock, call, Mode.PREVIEW, limits, broker.topics()::topic, call::end);
+        new TopicChangeRun(broker, clock, call, Mode.PREVIEW, limits, broker.topics()::topic, call::end)
+                .adoptNewestSettings(change, run -> preview(change, run, call));
+    }
+
+    private void preview(AlterTopicRequest change, TopicChangeRun run, AdminCall<AlterTopicResponse> call) {
+        String name = change.getName();
         run.alter(change, plan -> forecastQueues(name, queuesOf(plan), call), plan -> {
-            TopicView topic = broker.topics().topic(name).orElse(null);
+            TopicView topic = run.topics().apply(name).orElse(null);
             if (topic == null) {
                 call.end(TopicHandler.noSuchTopic(name));
                 return;

@@ -13,7 +13,10 @@ import io.argosy.broker.leader.topic.TopicPlan.Accepted;
 import io.argosy.broker.leader.topic.TopicPlan.Step;
 import io.argosy.broker.leader.topic.TopicRules;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -122,29 +125,49 @@ record TopicChangeRun(
                 .map(AdminResponses::failedPrecondition)
                 .ifPresentOrElse(
                         rejected, () -> runInTurn(plan.steps(), step -> run(step, request), () -> next.accept(plan)));
-        var change = new TopicRequestDecoder(broker).decode(request, mode != Mode.REAL);
-        BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
-        if (mode == Mode.REAL && change.settings().hasClusterWideSettings() && cluster != null) {
-            // Another host can already have this change, from the same tool.
-            long beforeMillis = request.getChangedMillis() == 0 ? Long.MAX_VALUE : request.getChangedMillis();
-            var copied = cluster.topicSurveyor()
-                    .findNewestCopy(change.name(), beforeMillis)
-                    .thenCompose(newest -> copySettings(newest, cluster.lowestFeatureLevel()));
-            call.after(copied, _ -> decide(change, runSteps));
-        } else {
-            decide(change, runSteps);
-        }
+        decide(new TopicRequestDecoder(broker).decode(request, mode != Mode.REAL), runSteps);
     }
 
     /**
-     * Adopts the settings of another copy if they are newer. A change of this copy would otherwise make its outdated settings the
-     * newest, which all hosts adopt. If the command fails, the periodic synchronization repeats it.
+     * Continues with a run in which the topic has the settings of another copy, if they are newer. A change of this copy would
+     * otherwise make its outdated settings the newest, which all hosts adopt. A dry run does not store them.
      */
-    private CompletableFuture<Void> copySettings(Optional<TopicView> source, int sharedLevel) {
+    void adoptNewestSettings(AlterTopicRequest request, Consumer<TopicChangeRun> next) {
+        BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
+        if (cluster == null || !TopicProtoConverter.toSettings(request).hasClusterWideSettings()) {
+            next.accept(this);
+            return;
+        }
         var synchronizer =
                 new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups());
-        var command = source.flatMap(copy -> synchronizer.toLocalCommand(copy, sharedLevel, clock.millis()));
-        return command.map(this::tryCommand).orElse(completedFuture(null));
+        // Another host can already have this change, from the same tool.
+        long beforeMillis = request.getChangedMillis() == 0 ? Long.MAX_VALUE : request.getChangedMillis();
+        var adopted = cluster.topicSurveyor()
+                .findNewestCopy(request.getName(), beforeMillis)
+                .thenCompose(newest -> newest.flatMap(
+                                copy -> synchronizer.toLocalCommand(copy, cluster.lowestFeatureLevel(), clock.millis()))
+                        .map(this::adopt)
+                        .orElse(completedFuture(this)));
+        call.after(adopted, next);
+    }
+
+    /** If the command fails, the periodic synchronization repeats it. */
+    private CompletableFuture<TopicChangeRun> adopt(ConfigureTopic command) {
+        if (mode == Mode.REAL) {
+            return tryCommand(command).thenApply(_ -> this);
+        }
+        Function<String, Optional<TopicView>> assumed =
+                name -> topics.apply(name).map(topic -> name.equals(command.name()) ? after(command, topic) : topic);
+        return completedFuture(new TopicChangeRun(broker, clock, call, mode, limits, assumed, rejected));
+    }
+
+    /** The topic keeps its reserve, because the limits count the stored one. */
+    private static TopicView after(ConfigureTopic command, TopicView topic) {
+        TopicSettings settings = command.settings().withReserve(Optional.empty());
+        TopicView changed = topic.withSettings(settings, 0, settings.changedMillis(), command.timestampMillis());
+        var conflict = TopicLimits.compactionConflict(
+                topic.name(), topic.type(), changed.publishSettings(), changed.compaction());
+        return conflict.isPresent() ? topic : changed;
     }
 
     /** Completes when the command has been applied or has failed. */

@@ -105,15 +105,8 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
      */
     public Optional<Command> toLocalCommand(ByteBuffer copy, int sharedLevel, long nowMillis) {
         if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
-            ConfigureTopic theirs = ConfigureTopic.decode(copy);
-            // A shortened retention takes effect only after a grace period. Start that period afresh in this broker
-            // group, which may have been offline while the period elapsed in the other broker groups.
-            TopicSettings settings =
-                    theirs.settings().withRetentionGracePeriod(RetentionGracePeriod.forAnHour(nowMillis));
-            return topics.topic(theirs.name())
-                    .filter(own -> theirs.settings().isNewerThan(own.clusterWideSettings()))
-                    .map(own -> new ConfigureTopic(
-                            nowMillis, theirs.name(), withUnshared(settings, own, sharedLevel), true));
+            return toLocalCommand(ConfigureTopic.decode(copy), sharedLevel, nowMillis)
+                    .map(Command.class::cast);
         }
         ConfigureConsumerGroup theirs = ConfigureConsumerGroup.decode(copy);
         ConsumerGroupSettings settings = withUnshared(theirs.settings(), groups.settings(theirs.name()), sharedLevel);
@@ -123,12 +116,22 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
     }
 
     /** Returns the command that copies the settings of another broker group's topic; empty if they would change nothing. */
-    public Optional<Command> toLocalCommand(TopicView theirs, int sharedLevel, long nowMillis) {
+    public Optional<ConfigureTopic> toLocalCommand(TopicView theirs, int sharedLevel, long nowMillis) {
         if (theirs.changedMillis() == 0 || sharedLevel < Feature.SETTINGS_SYNC.level()) {
             return Optional.empty();
         }
         var copy = new ConfigureTopic(0, theirs.name(), sharedSettings(theirs, sharedLevel), true);
-        return toLocalCommand(copy.encode(), sharedLevel, nowMillis);
+        return toLocalCommand(ConfigureTopic.decode(copy.encode()), sharedLevel, nowMillis);
+    }
+
+    private Optional<ConfigureTopic> toLocalCommand(ConfigureTopic theirs, int sharedLevel, long nowMillis) {
+        // A shortened retention takes effect only after a grace period. Start that period afresh in this broker
+        // group, which may have been offline while the period elapsed in the other broker groups.
+        TopicSettings settings = theirs.settings().withRetentionGracePeriod(RetentionGracePeriod.forAnHour(nowMillis));
+        return topics.topic(theirs.name())
+                .filter(own -> theirs.settings().isNewerThan(own.clusterWideSettings()))
+                .map(own ->
+                        new ConfigureTopic(nowMillis, theirs.name(), withUnshared(settings, own, sharedLevel), true));
     }
 
     /** Returns whether all replicas support these settings, whose source broker group may run a newer version. */
