@@ -168,6 +168,12 @@ record OffloadedObjects(Archiver.Dependencies dependencies) {
                         name, id -> state.topics().topicIncludingDeleted(id).map(TopicView::name)) + ")";
     }
 
+    boolean hasRetainedMessages(HistoryFileName name) {
+        ReplicatedState state = dependencies.state();
+        HistoryFile file = state.history().manifest().files().get(name.id());
+        return file != null && state.queues().historyUsage().retainedBytes(file) > 0;
+    }
+
     /** Returns the live offloaded files that the listings of all stores lack. */
     List<HistoryFileName> unlistedFiles() throws IOException {
         // A file that becomes live during the listing may be absent from it.

@@ -100,9 +100,17 @@ public final class StoreProbe {
             if (unlisted.isEmpty()) {
                 return Optional.empty();
             }
+            String lack = "it lacks " + unlisted.size() + " offloaded files";
+            Optional<HistoryFileName> needed =
+                    unlisted.stream().filter(objects::hasRetainedMessages).findFirst();
+            if (needed.isEmpty()) {
+                return Optional.of(
+                        lack
+                                + ", whose messages are deleted. Try again once retention has removed these files, or copy their objects to this store");
+            }
             return Optional.of(
-                    "it lacks " + unlisted.size() + " offloaded files, which have no other copy; for example, "
-                            + objects.describe(unlisted.get(0))
+                    lack + ", which have no other copy; for example, "
+                            + objects.describe(needed.get())
                             + ". Correct backup.url, or copy the objects to this store. If they are lost, delete their messages with 'argosy topic truncate'");
         });
     }

@@ -263,7 +263,6 @@ final class HistoryRetention implements RetentionCheck.Handler {
         Set<Long> unreadable = new HashSet<>();
         Map<Long, Long> retainedBytes = new HashMap<>();
         Set<Long> unrewritable = new HashSet<>();
-        long archivedIndex = LogRetention.archivedIndex(state);
         int droppableCount = 0;
         for (HistoryFile file : examined) {
             // Measuring a file can cost a read. The next round examines the same files, once these are dropped.
@@ -271,7 +270,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 break;
             }
             long bytes = file.hasLiveExtents() ? queues.historyUsage().retainedBytes(file) : 0;
-            if (bytes == 0 && file.isOffloaded() && file.state() == State.LIVE && file.commitIndex() <= archivedIndex) {
+            if (bytes == 0 && file.isOffloaded() && file.state() == State.LIVE) {
                 droppableCount++;
             }
             retainedBytes.put(file.id(), bytes);
@@ -288,7 +287,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 new LogSegments(dependencies.log().segments()),
                 manifest,
                 queues.trimIndex(),
-                archivedIndex,
+                LogRetention.archivedIndex(state),
                 retainedBytes,
                 unrewritable,
                 unreadable,

@@ -90,7 +90,7 @@ record StorageSnapshot(
     /** Returns the size of the deleted data in files that only a trim or the backup can release. */
     long bytesHeldForBackup() {
         return manifest.fileSet().localOrTransient().values().stream()
-                .filter(file -> !file.isOffloaded() && !isBackedUpOrInGap(file))
+                .filter(file -> !isBackedUpOrInGap(file))
                 .mapToLong(file -> file.name().sizeBytes() - retainedBytesOf(file))
                 .sum();
     }
@@ -99,8 +99,11 @@ record StorageSnapshot(
         return retainedFileBytes.getOrDefault(file.id(), 0L);
     }
 
-    /** The backup uploads a file with the entry that made it live, so the file stays as long as that entry does. */
+    /**
+     * The backup uploads a local file with the entry that made it live, so the file stays as long as that entry does. An offloaded file
+     * was uploaded before that entry, which a lost store never receives.
+     */
     boolean isBackedUpOrInGap(HistoryFile file) {
-        return file.commitIndex() <= Math.max(archivedIndex, trimIndex);
+        return file.isOffloaded() || file.commitIndex() <= Math.max(archivedIndex, trimIndex);
     }
 }

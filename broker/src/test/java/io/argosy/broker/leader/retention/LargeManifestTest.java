@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.feature.Feature;
@@ -70,6 +71,23 @@ final class LargeManifestTest {
             assertThat(leader.queues.historyUsage().of(kept).offloadedBytes()).isEqualTo(2400L * FILE_BYTES);
             assertThat(new LeaderFixture(store).state.history().manifest())
                     .isEqualTo(leader.state.history().manifest());
+        }
+    }
+
+    /** After a loss of the store, a reset of the backup waits for this. */
+    @Test
+    void truncatedFilesAreDroppedEvenIfTheBackupNeverGetsTheirCommit() throws IOException {
+        try (StateStore store = openStore()) {
+            var leader = new LeaderFixture(store);
+            int topicId = createTopic(leader, "lost");
+            leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
+            addFiles(leader, topicId, 0, 16);
+            truncate(leader, topicId, 8);
+
+            runRound(leader, leader.retention(1L << 30, 1 << 20, (deleted, isTooFull, then) -> then.run()));
+
+            assertThat(leader.state.history().manifest().fileSet().offloadedCount())
+                    .isEqualTo(8);
         }
     }
 
