@@ -32,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -115,7 +116,7 @@ final class OffloadingClusterTest {
             group.send(DISK_BYTES / 2);
             group.awaitOffloaded();
             group.emptyCache();
-            HistoryFile lost = deleteFirstObject(group);
+            HistoryFile lost = deleteFirstObject(group, group.topicId());
 
             assertThatThrownBy(() -> group.clients().readWithRemoting())
                     .hasMessageContaining("topic ledger, queue 0, offsets 0 to");
@@ -134,6 +135,41 @@ final class OffloadingClusterTest {
             await().atMost(TIMEOUT).until(() -> group.status().getMissingFiles() == 0);
             assertOk(group.change(Action.RESET));
         }
+    }
+
+    @Test
+    void aMissingObjectNamesOnlyTheMessagesThatRemainAndHowToDeleteThem() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1);
+                Producer producer = group.client.producer().build()) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            int quietId = group.createTopic(CreateTopicRequest.newBuilder().setName("quiet"));
+            int oldId = group.createTopic(CreateTopicRequest.newBuilder().setName("old"));
+            for (String topic : List.of("quiet", "quiet", "old")) {
+                producer.send(Message.of(topic, new byte[1]));
+            }
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            assertOk(group.admin()
+                    .deleteTopic(DeleteTopicRequest.newBuilder().setName("old").build())
+                    .getStatus());
+            group.emptyCache();
+            deleteFirstObject(group, oldId);
+
+            truncate(group, "quiet", quietId, 1);
+            assertThat(group.change(Action.RESET).getMessage())
+                    .contains("topic quiet, queue 0, offsets 1 to 1", "deleted topic old", "topic delete --deleted");
+
+            truncate(group, "quiet", quietId, 2);
+            assertThat(group.change(Action.RESET).getMessage()).doesNotContain("quiet");
+        }
+    }
+
+    private static void truncate(OffloadingCluster group, String topic, int topicId, long offset) throws Exception {
+        var request = TruncateTopicRequest.newBuilder()
+                .setName(topic)
+                .setTopicId(topicId)
+                .addQueues(TruncateTopicRequest.QueueStart.newBuilder().setOffset(offset));
+        assertOk(group.admin().truncateTopic(request.build()).getStatus());
     }
 
     @Test
@@ -313,7 +349,7 @@ final class OffloadingClusterTest {
             assertOk(found.getStatus());
             assertThat(found.getQueuesList()).hasSize(QUEUES).allMatch(queue -> queue.getToOffset() == 1);
 
-            deleteFirstObject(group);
+            deleteFirstObject(group, group.topicId());
             group.emptyCache();
             await().atMost(TIMEOUT).untilAsserted(() -> {
                 var status = seek(group, millis).getStatus();
@@ -340,11 +376,11 @@ final class OffloadingClusterTest {
                 .seekGroup(request.build());
     }
 
-    private static HistoryFile deleteFirstObject(OffloadingCluster group) throws IOException {
+    private static HistoryFile deleteFirstObject(OffloadingCluster group, int topicId) throws IOException {
         HistoryFile file = group.leader()
                 .state()
                 .history()
-                .extentAtOrAfter(group.topicId(), 0, 0)
+                .extentAtOrAfter(topicId, 0, 0)
                 .orElseThrow()
                 .file();
         try (Stream<Path> objects = Files.walk(group.store)) {

@@ -11,7 +11,6 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.MissingObjects;
-import io.argosy.broker.state.topic.TopicView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -164,8 +163,7 @@ record OffloadedObjects(Archiver.Dependencies dependencies) {
         ReplicatedState state = dependencies.state();
         MissingObjects missing = state.localHistory().missingObjects();
         return missing.causeOf(name).orElse("history file " + name + " is missing") + " ("
-                + missing.describeOffsets(
-                        name, id -> state.topics().topicIncludingDeleted(id).map(TopicView::name)) + ")";
+                + missing.describeOffsets(name, state.topics()::topicIncludingDeleted) + ")";
     }
 
     boolean hasRetainedMessages(HistoryFileName name) {

@@ -11,7 +11,6 @@ import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.broker.state.history.MissingObjectException;
 import io.argosy.broker.state.history.MissingObjects;
 import io.argosy.broker.state.history.OffloadedFileCache;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.io.IOException;
 import java.time.Duration;
@@ -144,11 +143,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         MissingObjects missing = state.localHistory().missingObjects();
         if (missing.causeOf(name).isPresent()) {
             String offsets = missing.describeOffsets(
-                    name,
-                    id -> state.topics()
-                            .topicIncludingDeleted(id)
-                            .filter(topic -> id == topicId)
-                            .map(TopicView::name));
+                    name, id -> id == topicId ? state.topics().topicIncludingDeleted(id) : Optional.empty());
             return new MissingObjectException("the backup's store has no intact copy of history file " + name + " with "
                     + offsets + "; restore that object, or delete these messages with 'argosy topic truncate'");
         }

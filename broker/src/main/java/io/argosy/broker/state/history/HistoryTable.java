@@ -360,6 +360,11 @@ public final class HistoryTable implements CommandApplier {
                 && extent.endOffset() > startOffsets.get(extent.topicId(), extent.queueId());
     }
 
+    /** Returns at least the extent's end if all its messages are deleted. */
+    long firstRetainedOffsetOf(HistoryExtent extent) {
+        return Math.max(extent.firstOffset(), startOffsets.get(extent.topicId(), extent.queueId()));
+    }
+
     private HistoryFileSet put(HistoryFileSet files, HistoryFile file) {
         writes.put(key(KeyRange.HISTORY_FILES, file.id()), file.encode());
         return files.with(file);

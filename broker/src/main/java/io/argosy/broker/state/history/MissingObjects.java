@@ -1,6 +1,7 @@
 package io.argosy.broker.state.history;
 
 import io.argosy.broker.log.HistoryFileName;
+import io.argosy.broker.state.topic.TopicView;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,19 +49,28 @@ public final class MissingObjects {
     }
 
     /**
-     * Lists the offsets in a file by queue, such as "topic orders, queue 0, offsets 10 to 19". May block on the state store.
+     * Lists the retained offsets in a file by queue, such as "topic orders, queue 0, offsets 10 to 19". May block on the state store.
      *
-     * @param topicNames returns the name of a topic, or empty to omit the topic
+     * @param topics returns a topic by its ID, or empty to omit the topic
      */
-    public String describeOffsets(HistoryFileName name, IntFunction<Optional<String>> topicNames) {
+    public String describeOffsets(HistoryFileName name, IntFunction<Optional<TopicView>> topics) {
         Map<String, LongSummaryStatistics> offsetsByQueue = new LinkedHashMap<>();
+        boolean hasDeletedTopic = false;
         for (HistoryExtent extent : table.extentsOf(name.id())) {
-            topicNames.apply(extent.topicId()).ifPresent(topic -> {
+            TopicView topic = topics.apply(extent.topicId()).orElse(null);
+            long firstOffset = table.firstRetainedOffsetOf(extent);
+            if (topic != null && firstOffset < extent.endOffset()) {
+                // Another topic may have the name of a deleted one, and must not be truncated in its place.
+                String kind = topic.isDeleted() ? "deleted topic " : "topic ";
+                hasDeletedTopic |= topic.isDeleted();
                 LongSummaryStatistics offsets = offsetsByQueue.computeIfAbsent(
-                        "topic " + topic + ", queue " + extent.queueId(), queue -> new LongSummaryStatistics());
-                offsets.accept(extent.firstOffset());
+                        kind + topic.name() + ", queue " + extent.queueId(), _ -> new LongSummaryStatistics());
+                offsets.accept(firstOffset);
                 offsets.accept(extent.endOffset() - 1);
-            });
+            }
+        }
+        if (offsetsByQueue.isEmpty()) {
+            return "no retained messages";
         }
         String listed = offsetsByQueue.entrySet().stream()
                 .limit(QUEUES_LISTED_MAX)
@@ -68,6 +78,10 @@ public final class MissingObjects {
                         + queue.getValue().getMax())
                 .collect(Collectors.joining("; "));
         int omitted = offsetsByQueue.size() - QUEUES_LISTED_MAX;
-        return omitted > 0 ? listed + "; and " + omitted + " more queues" : listed;
+        return listed
+                + (omitted > 0 ? "; and " + omitted + " more queues" : "")
+                + (hasDeletedTopic
+                        ? "; instead of truncating a deleted topic, run 'argosy topic delete --deleted'"
+                        : "");
     }
 }
