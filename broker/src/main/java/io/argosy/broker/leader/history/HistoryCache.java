@@ -213,11 +213,12 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         return requests.values().stream().filter(request -> request.isAwaited).count();
     }
 
-    /** Returns why a recent download has failed, unless its object is missing, which is no failure of the store. */
+    /** Returns why a recent download of a live file has failed, unless its object is missing, which is no failure of the store. */
     public Optional<String> problem() {
         MissingObjects missing = state.localHistory().missingObjects();
         return failures.entrySet().stream()
                 .filter(failure -> missing.causeOf(failure.getKey()).isEmpty())
+                .filter(failure -> state.history().manifest().isLive(failure.getKey()))
                 .map(Map.Entry::getValue)
                 .max(Comparator.comparingLong(Failure::atNanos))
                 .map(Failure::cause);

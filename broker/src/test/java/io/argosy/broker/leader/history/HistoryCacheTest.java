@@ -11,8 +11,10 @@ import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.history.AddHistoryFile;
+import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
@@ -391,5 +393,19 @@ class HistoryCacheTest {
 
         assertThat(readWhenCached(0, TOPIC)).isCompleted();
         assertThat(leader.state.localHistory().missingObjects().names()).isEmpty();
+    }
+
+    @Test
+    void missingObjectIsNoFailureOfTheStoreAfterItsFileIsDropped() throws IOException {
+        offloadFiles(1);
+        offload.deleteObjectOf(files.get(0));
+        var _ = request(0, TOPIC);
+        offload.advance(Duration.ofSeconds(1));
+
+        leader.commit(new DeleteTopic(leader.clock.millis(), "orders"));
+        leader.commit(new DropHistoryFile(leader.clock.millis(), name(0).id(), false));
+
+        assertThat(leader.state.localHistory().missingObjects().names()).isEmpty();
+        assertThat(cache.problem()).isEmpty();
     }
 }
