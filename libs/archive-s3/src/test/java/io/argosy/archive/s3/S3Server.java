@@ -136,13 +136,18 @@ public final class S3Server implements AutoCloseable {
         port = ready.getAsInt();
     }
 
-    /** Loads the classes of the server and the SDK. On a busy machine, that exceeds a broker's timeout for its store. */
+    /**
+     * Loads the classes of the server and the SDK. On a busy machine, that exceeds a broker's timeout for its store. So does the second
+     * upload to a new SeaweedFS, which can wait until about 15 seconds after its start.
+     */
     private void warmUp() throws IOException {
         try (ObjectStore store = ObjectStores.open("s3://" + BUCKET, options())) {
-            store.create("warm-up", new byte[1]);
-            store.get("warm-up", 0, 1);
-            store.listDirectories("");
-            store.delete("warm-up");
+            for (int round = 0; round < 2; round++) {
+                store.create("warm-up", new byte[1]);
+                store.get("warm-up", 0, 1);
+                store.listDirectories("");
+                store.delete("warm-up");
+            }
         }
     }
 
