@@ -5,6 +5,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.BrokerMapping;
 import io.argosy.cli.migrate.SourceTopics;
 import io.argosy.cli.migrate.source.SourceCluster;
+import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.topic.TopicSetting;
@@ -54,6 +55,13 @@ final class TopicsPlanner {
         } catch (CommandFailure unsuitableMapping) {
             plan.omit("topic", name, unsuitableMapping.getMessage());
             return;
+        }
+        if (topics.settingsOf(name).values().stream().anyMatch(SourceTopic::isMixed)) {
+            plan.omit(
+                    "message groups of topic",
+                    name,
+                    "it has message.type=MIXED and becomes a normal topic, to which gRPC producers cannot send a message"
+                            + " group; move such messages to a FIFO topic first");
         }
         Map<String, Integer> queuesByGroup = new LinkedHashMap<>();
         parts.forEach(part -> queuesByGroup.put(part.brokerGroup(), part.queueCount()));

@@ -70,6 +70,11 @@ public record SourceTopic(
         return messageType().equals(Optional.of("FIFO"));
     }
 
+    /** Returns whether the topic accepts messages of every type, with and without a message group. */
+    public boolean isMixed() {
+        return messageType().equals(Optional.of("MIXED"));
+    }
+
     /** Returns these settings without queues, so that RocketMQ rejects all sends and pulls at once. */
     public SourceTopic sealed() {
         return new SourceTopic(name, kind, 0, 0, READABLE, filterType, systemFlag, order, attributes);

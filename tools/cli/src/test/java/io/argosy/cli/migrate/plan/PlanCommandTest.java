@@ -183,6 +183,16 @@ final class PlanCommandTest {
     }
 
     @Test
+    void messageGroupsOfAMixedTopicAreListed() {
+        putOnBoth(topic("anything", 1, 1, false, Map.of("message.type", "MIXED")));
+        putOnBoth(topic("reminders", 1, 1, false, Map.of("message.type", "DELAY")));
+
+        assertThat(plan(SAME_NAMES).assertSucceeded().out())
+                .contains("# - message groups of topic 'anything'", "  anything:")
+                .doesNotContain("of topic 'reminders'");
+    }
+
+    @Test
     void severalBrokersNeedAMapping() {
         putOnBoth(SourceTopic.of("orders", 2));
 
