@@ -43,6 +43,8 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
             var pending = new PendingImport(migration, record, state.remainingCopiesOf(record.topics()));
             results.add(new Verification(0, 0, pending.problems()));
         }
+        new DiscardedTransactions(migration)
+                .warnOf(source, copies.stream().map(TopicCopy::name).collect(Collectors.toSet()));
         List<TopicCopy> unswitched =
                 copies.stream().filter(copy -> !state.isSwitched(copy.name())).toList();
         results.add(new Verification(0, 0, migration.mismatchesOf(unswitched)));

@@ -13,6 +13,21 @@ import org.junit.jupiter.api.Test;
 final class IncompleteMigrationTest extends MigrationFixture {
 
     @Test
+    void verifyWarnsOfTransactionsThatRocketMqHasDiscarded() {
+        String discarded = "TRANS_CHECK_MAX_TIME_TOPIC";
+        a().create(topic, 1).create(discarded, 1);
+        for (String sentTo : List.of(topic, "unrelated", topic)) {
+            a().send(discarded, 0, message -> message.property("REAL_TOPIC", sentTo));
+        }
+        follower(topic).catchUp();
+        cutOver();
+        notes.clear();
+
+        assertThat(verify().problems()).isEmpty();
+        assertThat(notes).singleElement().asString().contains("discarded 2 transactions of topic " + topic, discarded);
+    }
+
+    @Test
     void verifyReportsABrokerThatWasDownDuringTheMigration() {
         source.clusterName = topic;
         InMemoryRocketMq.Broker absent = b();

@@ -14,6 +14,7 @@ public final class SystemTopics {
     static final SourceQueue TIMERS = new SourceQueue("rmq_sys_wheel_timer", 0);
     static final SourceQueue HALF_MESSAGES = new SourceQueue("RMQ_SYS_TRANS_HALF_TOPIC", 0);
     static final SourceQueue TRANSACTION_OUTCOMES = new SourceQueue("RMQ_SYS_TRANS_OP_HALF_TOPIC", 0);
+    public static final SourceQueue DISCARDED_HALF_MESSAGES = new SourceQueue("TRANS_CHECK_MAX_TIME_TOPIC", 0);
 
     /** Followed by the cluster's name. This topic holds the checkpoints and acknowledgements of POP consumers. */
     static final String REVIVE_PREFIX = "rmq_sys_REVIVE_LOG_";
@@ -30,7 +31,7 @@ public final class SystemTopics {
             DELAY_LEVELS,
             "BenchmarkTest",
             "OFFSET_MOVED_EVENT",
-            "TRANS_CHECK_MAX_TIME_TOPIC",
+            DISCARDED_HALF_MESSAGES.topic(),
             "CHECKPOINT_TOPIC",
             "DefaultHeartBeatSyncerTopic");
 
