@@ -14,6 +14,7 @@ import io.argosy.cli.migrate.source.RealRocketMq.Mode;
 import io.argosy.cli.migrate.source.RealRocketMq.Version;
 import io.argosy.cli.migrate.source.RocketMqCluster;
 import io.argosy.cli.migrate.source.SourceCluster;
+import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.embedded.topology.Topology;
@@ -300,6 +301,8 @@ final class RealMigrationTest {
             await().atMost(MigrationTool.WAIT)
                     .until(() -> consumer.lines("received").size() == 22);
             consumer.stop();
+            rocketMq.client(RealRocketMq.NAME_SERVER, "produce " + TOPIC + " prefix=unread count=2")
+                    .awaitExit();
 
             String script = "set -e; argosy() { \"${ARGOSY[@]}\" \"$@\"; }; ARGOSY=(\"$@\")\n" + rehearsalOfTheGuide();
             List<String> command = new ArrayList<>(List.of("bash", "-c", script, "bash"));
@@ -312,10 +315,29 @@ final class RealMigrationTest {
             System.out.println(output);
             assertThat(output)
                     .contains(
-                            "cut over orders", "with 5 pending messages", "compared 22 messages, and found 0 problems");
+                            "cut over orders", "with 5 pending messages", "compared 24 messages, and found 0 problems");
             assertThat(site.run("timer list -o json", TOPIC).items()).hasSize(3);
             assertThat(site.run("timer list -o json", "%RETRY%" + GROUP).items())
                     .hasSize(2);
+
+            returnAsInTheGuide(rocketMq);
+            try (SourceCluster source = RocketMqCluster.open(rocketMq.access())) {
+                assertThat(source.brokers().get("broker-a").topics().values()).noneMatch(SourceTopic::isSealed);
+            }
+            assertThat(committedOffsets(rocketMq).values().stream()
+                            .mapToLong(Long::longValue)
+                            .sum())
+                    .isEqualTo(24);
+        }
+    }
+
+    private static void returnAsInTheGuide(RealRocketMq rocketMq) throws IOException, InterruptedException {
+        for (String line : Files.readAllLines(Path.of("../../docs/guides/migrate-from-rocketmq.md"))) {
+            if (line.startsWith("mqadmin ")) {
+                System.out.println(rocketMq.mqadmin(line.substring("mqadmin ".length()))
+                        .awaitExit()
+                        .output());
+            }
         }
     }
 

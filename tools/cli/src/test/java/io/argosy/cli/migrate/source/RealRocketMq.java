@@ -397,6 +397,16 @@ public final class RealRocketMq implements AutoCloseable {
         return new ClientProgram(run(command, output), output);
     }
 
+    /** Starts RocketMQ's admin tool, with arguments that are separated by spaces. */
+    public synchronized ClientProgram mqadmin(String arguments) {
+        Path home = directory.resolve("mqadmin-" + processes.size());
+        List<String> command = javaOfRocketMq(home, "256m");
+        command.add("org.apache.rocketmq.tools.command.MQAdminStartup");
+        command.addAll(List.of((arguments + " -n " + NAME_SERVER).split(" ", -1)));
+        Path output = home.resolve("output.log");
+        return new ClientProgram(run(command, output), output);
+    }
+
     /** Starts {@code RocketMqClient.java}, which describes its arguments, for this cluster or for another one. */
     public ClientProgram client(String nameServer, String arguments) {
         return program("RocketMqClient.java", nameServer + ' ' + arguments);
