@@ -50,24 +50,11 @@ public interface BrokerGroupNetwork {
     /** Returns a future of one page of the settings of topics and consumer groups. Any replica responds. */
     CompletableFuture<SettingsPage> listSettings(String address, SettingsQuery query);
 
-    /** @param after the previous page's {@code next}; empty for the first page */
-    record SettingsQuery(long knownRevision, String after, int featureLevel) {
-
-        /** It sorts after all other cursors, so an older broker returns an empty page. */
-        private static final String RECORD_CURSOR = "~ ";
-
-        /** Asks only for the settings that the responder has recorded for a topic of another broker group. */
-        static SettingsQuery ofRecord(PeerTopic wanted, int featureLevel) {
-            return new SettingsQuery(0, RECORD_CURSOR + wanted.topic + " " + wanted.host, featureLevel);
-        }
-
-        public Optional<PeerTopic> wantedRecord() {
-            String[] words = after.split(" ", 3);
-            return after.startsWith(RECORD_CURSOR) && words.length == 3
-                    ? Optional.of(new PeerTopic(words[2], words[1]))
-                    : Optional.empty();
-        }
-    }
+    /**
+     * @param after the previous page's {@code next}; empty for the first page
+     * @param wantedRecord present to ask only for the settings that the responder has recorded for a topic of another broker group
+     */
+    record SettingsQuery(long knownRevision, String after, int featureLevel, Optional<PeerTopic> wantedRecord) {}
 
     record PeerTopic(String host, String topic) {}
 

@@ -145,11 +145,12 @@ public final class TopicSurveyor {
     }
 
     private CompletableFuture<List<ByteString>> askForRecord(String address, PeerTopic wanted) {
+        var query = new SettingsQuery(0, "", broker.state().features().current(), Optional.of(wanted));
         return broker.network()
-                .listSettings(
-                        address,
-                        SettingsQuery.ofRecord(wanted, broker.state().features().current()))
-                .thenApply(page -> page.copies())
+                .listSettings(address, query)
+                // An older broker responds with its own settings.
+                .thenApply(page ->
+                        page.sharedLevel() < Feature.PEER_TOPICS.level() ? List.<ByteString>of() : page.copies())
                 .exceptionally(failure -> {
                     log.debug("a broker group has not sent its record address={} record={}", address, wanted, failure);
                     return List.of();

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -124,7 +125,7 @@ public final class TopicAndGroupSettingsSync {
 
     private CompletableFuture<SettingsPage> request(String address, long knownRevision, String after) {
         var query = new SettingsQuery(
-                knownRevision, after, broker.state().features().current());
+                knownRevision, after, broker.state().features().current(), Optional.empty());
         return broker.network().listSettings(address, query);
     }
 
