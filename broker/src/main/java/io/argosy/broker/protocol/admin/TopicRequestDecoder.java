@@ -15,7 +15,6 @@ import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -68,19 +67,7 @@ record TopicRequestDecoder(AdminDependencies broker) {
                 request.getForceUnpin(),
                 request.getPartitionCount(),
                 request.getPartitionGroupsList(),
-                isDryRun && mayFollowPinOfOwner(request));
-    }
-
-    /**
-     * A tool that sends a change to several hosts sets its time. It compacts a spread topic only together with a pin. Only the
-     * owner's request contains that pin and the number of queues.
-     */
-    private static boolean mayFollowPinOfOwner(AlterTopicRequest request) {
-        return request.getChangedMillis() != 0
-                && TopicPlacementPolicy.isCompacted(request.getCompaction())
-                && request.getQueueCount() == 0
-                && !request.getPin()
-                && !request.getUnpin();
+                isDryRun && request.getFollowsPin());
     }
 
     /** Returns why a new copy with this many consumer groups does not fit into one log entry. */

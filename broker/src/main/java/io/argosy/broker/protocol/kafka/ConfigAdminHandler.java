@@ -244,7 +244,12 @@ record ConfigAdminHandler(AdminExchange exchange) {
                     var request = change.request().toBuilder().setName(name);
                     // Compaction needs the partition map that a spread topic would get at its first use.
                     boolean isProvisional = topic.map().isPresent() && !current.getPinned();
-                    request.setPin(isProvisional && TopicPlacementPolicy.isCompacted(request.getCompaction()));
+                    boolean needsPin = isProvisional && TopicPlacementPolicy.isCompacted(request.getCompaction());
+                    if (host.equals(hosts.getFirst())) {
+                        request.setPin(needsPin);
+                    } else {
+                        request.setFollowsPin(needsPin);
+                    }
                     return exchange.alterTopic(host, request, validateOnly).thenAccept(done -> {});
                 }));
     }

@@ -55,6 +55,14 @@ final class TopicVerdictsTest {
     }
 
     @Test
+    void everyToolCompactsASpreadTopic() throws IOException {
+        assertAgreement(TopicCase.all().stream()
+                .filter(change -> change.toString()
+                        .endsWith("change unread {groups=2, queues=4} to {cleanup-policy=compact, pin=true}"))
+                .toList());
+    }
+
+    @Test
     @LongRun
     void toolsAndDryRunsAgreeOnAllCases() throws IOException {
         String selection = System.getProperty("argosy.scenarios", "");

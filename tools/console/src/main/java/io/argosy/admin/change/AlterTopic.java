@@ -173,10 +173,6 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
 
     private Map<Group, AlterTopicRequest> checkedRequests(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Group> groups = fanOut.groups(admin);
-        if (fanOut.hasGroupSelection() && groups.size() > 1) {
-            // A change time would make the dry run of the only selected host assume that another host pins the topic.
-            groups = currentSettings(admin, fanOut, groups).groups();
-        }
         Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !addsQueues && !growsMap(admin, groups.get(0))
                 ? Map.of(groups.get(0), request)
                 : requestsByGroup(

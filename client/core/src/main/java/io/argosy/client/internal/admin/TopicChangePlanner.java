@@ -175,6 +175,8 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                                 .clearQueueCount()
                                 .clearPartitionGroups()
                                 .clearPin()
+                                .setFollowsPin(
+                                        change.getPin() && TopicPlacementPolicy.isCompacted(request.getCompaction()))
                                 .build()));
         return requests;
     }
