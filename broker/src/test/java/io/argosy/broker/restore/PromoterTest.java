@@ -85,6 +85,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -832,7 +833,7 @@ final class PromoterTest {
                         .map(DropHistoryFile::decode))
                 .singleElement()
                 .satisfies(drop -> {
-                    assertThat(keys.get(1)).contains("/%019d-".formatted(drop.fileId()));
+                    assertThat(keys.get(1)).contains(String.format(Locale.ROOT, "/%019d-", drop.fileId()));
                     assertThat(drop.lost()).isFalse();
                 });
     }

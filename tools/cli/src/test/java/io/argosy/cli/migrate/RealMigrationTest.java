@@ -1,6 +1,7 @@
 package io.argosy.cli.migrate;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -322,7 +323,10 @@ final class RealMigrationTest {
 
             returnAsInTheGuide(rocketMq);
             try (SourceCluster source = RocketMqCluster.open(rocketMq.access())) {
-                assertThat(source.brokers().get("broker-a").topics().values()).noneMatch(SourceTopic::isSealed);
+                assertThat(requireNonNull(source.brokers().get("broker-a"))
+                                .topics()
+                                .values())
+                        .noneMatch(SourceTopic::isSealed);
             }
             assertThat(committedOffsets(rocketMq).values().stream()
                             .mapToLong(Long::longValue)
