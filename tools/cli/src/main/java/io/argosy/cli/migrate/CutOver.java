@@ -69,7 +69,7 @@ final class CutOver {
         MigrationState state = target.state();
         Optional<StoredCutOver> earlier = earlierCutOver(state, topics);
         if (earlier.isPresent() && earlier.get().phase().isPastPointOfNoReturn()) {
-            return finish(earlier.get(), OptionalLong.empty());
+            return finishAgain(earlier.get());
         }
         topics.forEach(topic ->
                 CommandFailure.rejectIfPresent(state.isSwitched(topic), "topic " + topic + " is cut over already"));
@@ -408,6 +408,34 @@ final class CutOver {
         return "RocketMQ may still be sealed: repeat the command to resume, or unseal it with 'argosy migrate rocketmq abandon"
                 + " --keep-copies "
                 + ShellQuoting.quoteLastArgument(record.topics().get(0)) + "'.";
+    }
+
+    /** An operator may have unsealed RocketMQ since. An unfinished cut-over ends first, because clients can be waiting for it. */
+    private Result finishAgain(StoredCutOver stored) {
+        if (stored.phase() == Phase.DONE) {
+            requireStillSealed(stored.record());
+            return finish(stored, OptionalLong.empty());
+        }
+        Result result = finish(stored, OptionalLong.empty());
+        requireStillSealed(stored.record());
+        return result;
+    }
+
+    private void requireStillSealed(CutOverRecord record) {
+        for (String broker : record.savedSettings().keySet()) {
+            Map<String, SourceTopic> present = migration.broker(broker).topics();
+            for (SourceTopic saved : record.settingsOf(broker)) {
+                SourceTopic topic = present.get(saved.name());
+                if (topic != null && !topic.isSealed() && record.topics().contains(topic.name())) {
+                    throw CommandFailure.failed("topic " + topic.name()
+                            + " was cut over, but is no longer sealed on broker "
+                            + broker + ", so Argosy may lack messages; 'argosy migrate rocketmq verify' lists them."
+                            + " To migrate again after a return to RocketMQ, let the consumers drain Argosy, remove "
+                            + String.join(", ", record.topics())
+                            + " with 'argosy topic delete', and run 'argosy migrate rocketmq follow'");
+                }
+            }
+        }
     }
 
     private Result finish(StoredCutOver stored, OptionalLong sealNanos) {

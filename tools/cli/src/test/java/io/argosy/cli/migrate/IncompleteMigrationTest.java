@@ -51,6 +51,37 @@ final class IncompleteMigrationTest extends MigrationFixture {
                 .containsExactly(group);
     }
 
+    @Test
+    void repeatedCutOverFailsAfterAReturnToRocketMq() {
+        a().create(topic, 1).send(topic, 0, 1);
+        follow();
+        cutOver();
+        a().updateTopic(SourceTopic.of(topic, 1));
+        a().send(topic, 0, 2);
+        notes.clear();
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("no longer sealed on broker a", "topic delete");
+        assertThat(notes).isEmpty();
+
+        site.run("topic delete --yes", topic).assertSucceeded();
+        follow();
+        cutOver();
+        assertThat(read(topic, "g1", 0)).hasSize(3);
+    }
+
+    @Test
+    void resumedCutOverEndsAndThenReportsAMissingSeal() {
+        a().create(topic, 1);
+        follow();
+        cutOver();
+        StoredCutOver stored = target.state().cutOverOf(topic).orElseThrow();
+        stored.write(target, stored.record().withPhase(CutOverRecord.Phase.OPENING));
+        a().updateTopic(SourceTopic.of(topic, 1));
+
+        assertThatThrownBy(this::cutOver).hasMessageContaining("no longer sealed on broker a");
+        assertThat(status().state()).isEqualTo("open");
+    }
+
     /** A cut-over that cannot reach Argosy unseals RocketMQ, and leaves its record behind. */
     @Test
     void followAndStatusReportACutOverThatHasUnsealedRocketMqWithoutEnding() {
