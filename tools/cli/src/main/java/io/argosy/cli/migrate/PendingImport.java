@@ -1,6 +1,8 @@
 package io.argosy.cli.migrate;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Timestamp;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
@@ -12,14 +14,18 @@ import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v2.Message;
 import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -264,10 +270,7 @@ final class PendingImport {
         }
 
         private Cursor cursorOf(Destination destination) {
-            return cursors.computeIfAbsent(
-                    destination,
-                    absent -> new Cursor(
-                            destination, "pending/" + record.id() + "/" + broker + "/" + destination.queueId()));
+            return cursors.computeIfAbsent(destination, absent -> new Cursor(destination, broker));
         }
 
         private void storeUnlessRejected(Destination destination, List<PendingItem> items) {
@@ -289,9 +292,37 @@ final class PendingImport {
             new PendingLoader(scan).forEachBatch(all, (items, batch) -> {
                 int done = 0;
                 while (done < batch.size()) {
-                    done += storeFirst(cursor, items.subList(done, items.size()), batch.subList(done, batch.size()));
+                    PendingItem item = items.get(done);
+                    if (!cursor.wasPassedEarlier(item)) {
+                        done += storeFirst(
+                                cursor, items.subList(done, items.size()), batch.subList(done, batch.size()));
+                    } else {
+                        storeUnlessPresent(cursor, item, batch.get(done));
+                        done++;
+                    }
                 }
             });
+        }
+
+        /** The earlier cut-over can have read another cluster with the same names, so only a copy shows that it has moved the message. */
+        private void storeUnlessPresent(Cursor cursor, PendingItem item, SourceMessage message) {
+            if (hasCopy(cursor.destination, message)) {
+                cursor.pass(item);
+            } else {
+                var _ = storeFirst(cursor, List.of(item), List.of(message));
+            }
+        }
+
+        private boolean hasCopy(Destination destination, SourceMessage message) {
+            StoredRemotingMessage original = message.record().orElse(null);
+            if (original == null) {
+                return false;
+            }
+            return migration
+                    .target()
+                    .messagesWithId(destination.brokerGroup(), destination.topic(), original.id())
+                    .stream()
+                    .anyMatch(found -> isCopyOf(original, message.body(), found));
         }
 
         /** Stores or skips at least the first message, and returns their number. */
@@ -328,8 +359,18 @@ final class PendingImport {
             migration
                     .skips()
                     .skip(new Origin(broker, item.storedIn()), item.storedOffset(), message.problem(), message.raw());
-            ImportRecord next = cursor.after(item);
-            cursor.advance(next, migration.target().store(cursor.topic(), next));
+            cursor.pass(item);
+        }
+    }
+
+    private static boolean isCopyOf(StoredRemotingMessage original, ByteString body, FoundMessage found) {
+        try {
+            Message copy = Message.parseFrom(found.getMessage());
+            Timestamp born = copy.getSystemProperties().getBornTimestamp();
+            return Instant.ofEpochSecond(born.getSeconds(), born.getNanos()).toEpochMilli() == original.bornMillis()
+                    && copy.getBody().equals(body);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a stored message cannot be parsed", e);
         }
     }
 
@@ -338,14 +379,37 @@ final class PendingImport {
 
         final Destination destination;
 
+        /** The highest last key of other cut-overs, as before a return to RocketMQ, or an empty string. */
+        private final String earlierKey;
+
         private Optional<TargetTopic> topic;
         private ImportRecord stored;
 
-        Cursor(Destination destination, String key) {
+        Cursor(Destination destination, String broker) {
+            String suffix = "/" + broker + "/" + destination.queueId();
+            String key = "pending/" + record.id() + suffix;
             this.destination = destination;
             this.topic = migration.target().find(destination.brokerGroup(), destination.topic());
             this.stored = topic.map(found -> found.record(key))
                     .orElseGet(() -> ImportRecord.newBuilder().setKey(key).build());
+            this.earlierKey = topic.stream()
+                    .flatMap(found -> found.state().getRecordsList().stream())
+                    .filter(other ->
+                            other.getKey().endsWith(suffix) && !other.getKey().equals(key))
+                    .map(other -> other.getValue().toStringUtf8())
+                    .max(Comparator.naturalOrder())
+                    .orElse("");
+        }
+
+        /** Returns whether an earlier cut-over may have imported this dead letter, which RocketMQ keeps after an import. */
+        boolean wasPassedEarlier(PendingItem item) {
+            return destination.isDeadLetterQueue() && item.sortKey().compareTo(earlierKey) <= 0;
+        }
+
+        /** Moves beyond an item without storing it. */
+        void pass(PendingItem item) {
+            ImportRecord next = after(item);
+            advance(next, migration.target().store(topic(), next));
         }
 
         /** Returns an empty string before the first item. */

@@ -1,6 +1,7 @@
 package io.argosy.cli.migrate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.cli.migrate.source.PendingItem.Kind;
 import io.argosy.cli.migrate.source.SystemTopics;
@@ -107,6 +108,38 @@ final class ImportedDeadLettersTest extends MigrationFixture {
                 .allSatisfy(name -> assertThat(notes).anyMatch(note -> note.startsWith("warning: topic " + name)));
         cutOver();
         assertThat(target.describe(deleted)).isEmpty();
+    }
+
+    @Test
+    void secondMigrationImportsOnlyTheDeadLettersThatArgosyLacks() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        a().addPending(
+                        Kind.DEAD_LETTER,
+                        2,
+                        topic,
+                        -1,
+                        group,
+                        message -> message.id("same").body("first"));
+        follow();
+        cutOver();
+        a().create(topic, 1);
+        a().addPending(
+                        Kind.DEAD_LETTER,
+                        1,
+                        topic,
+                        -1,
+                        group,
+                        message -> message.id("same").body("older"));
+        a().addPending(Kind.DEAD_LETTER, 3, topic, -1, group, "newer");
+        site.run("topic delete --yes", topic).assertSucceeded();
+
+        follow();
+        cutOver();
+
+        assertThat(verify().problems()).isEmpty();
+        String deadLetters = SystemTopics.deadLetterTopic(group);
+        await().until(() -> bodies(deadLetters, "g1", 0).contains("newer"));
+        assertThat(bodies(deadLetters, "g1", 0)).containsExactly("first", "older", "newer");
     }
 
     @Test
