@@ -47,6 +47,9 @@ public record StoredRemotingMessage(
     /** The size of a record with IPv4 hosts, and with an empty body, topic and properties. */
     private static final int BYTES_MIN = 91;
 
+    /** {@link CRC32} would allocate such an array for each read-only buffer. */
+    private static final ThreadLocal<byte[]> CHECKSUM_CHUNK = ThreadLocal.withInitial(() -> new byte[4096]);
+
     /** @param address the 4 or 16 bytes of an IP address */
     public record Host(ByteString address, int port) {
 
@@ -106,9 +109,7 @@ public record StoredRemotingMessage(
         int reconsumeTimes = in.getInt();
         in.getLong();
         ByteString body = read(in, raw, in.getInt());
-        CRC32 crc = new CRC32();
-        crc.update(in.slice(in.position() - body.size(), body.size()));
-        if (((int) crc.getValue() & Integer.MAX_VALUE) != checksum) {
+        if (checksumOf(in, in.position() - body.size(), body.size()) != checksum) {
             throw new IllegalArgumentException("the body does not match its checksum");
         }
         int topicBytes = magic == MAGIC ? Byte.toUnsignedInt(in.get()) : Short.toUnsignedInt(in.getShort());
@@ -132,6 +133,17 @@ public record StoredRemotingMessage(
                 properties,
                 body,
                 raw);
+    }
+
+    private static int checksumOf(ByteBuffer in, int start, int length) {
+        byte[] chunk = CHECKSUM_CHUNK.get();
+        CRC32 crc = new CRC32();
+        for (int done = 0; done < length; done += chunk.length) {
+            int count = Math.min(chunk.length, length - done);
+            in.get(start + done, chunk, 0, count);
+            crc.update(chunk, 0, count);
+        }
+        return (int) crc.getValue() & Integer.MAX_VALUE;
     }
 
     private static Host readHost(ByteBuffer in, ByteString raw, boolean ipv6) {

@@ -199,7 +199,7 @@ final class PendingImport {
             return problems;
         }
 
-        /** Those that are due are unexpected arrivals instead. */
+        /** Messages that are due count as unexpected arrivals instead. */
         private List<String> lateDelayedMessages() {
             PendingMessages.Scan late = migration.sentSinceSnapshot(record, broker);
             long nowMillis = migration.clock().millis();

@@ -18,8 +18,8 @@ record SourceMessage(ByteString raw, Optional<StoredRemotingMessage> record, Byt
     /** The most messages in a request to Argosy. */
     static final int BATCH_COUNT_MAX = 1024;
 
-    /** A larger message is sent alone. */
-    private static final int BATCH_BYTES_MAX = 1 << 20;
+    /** A full batch of 1 KiB bodies fits, and a larger message is sent alone. */
+    private static final int BATCH_BYTES_MAX = 3 << 19;
 
     /** Leaves room for the rest of a request. */
     private static final int RECORD_BYTES_MAX = 9 << 19;

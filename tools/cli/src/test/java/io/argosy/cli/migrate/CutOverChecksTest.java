@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A cut-over finds whatever it cannot move before its point of no return. */
+/** A cut-over finds the messages that it cannot move before its point of no return. */
 final class CutOverChecksTest extends MigrationFixture {
 
     private static long inDays(int days) {
