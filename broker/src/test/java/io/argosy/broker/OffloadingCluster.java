@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -158,8 +159,11 @@ final class OffloadingCluster implements AutoCloseable {
         inFlight.forEach(CompletableFuture::join);
     }
 
+    /** The waiting bytes date from the last check of retention, so this first waits for one that has seen all sends. */
     void awaitOffloaded() {
+        Instant now = Instant.ofEpochMilli(leader().archiver().status().getNowMillis() + 1);
         await().atMost(TIMEOUT).untilAsserted(() -> {
+            assertThat(cluster.broker(cluster.awaitLeader()).runDueTasks(now)).isTrue();
             assertThat(status().getOffloadedBytes()).isGreaterThan((long) sent.size() * BODY_BYTES - diskBytes * 2 / 5);
             assertThat(status().getWaitingBytes()).isZero();
         });

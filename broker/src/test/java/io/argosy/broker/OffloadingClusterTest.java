@@ -31,6 +31,7 @@ import io.argosy.proto.v1.UndeleteRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -74,13 +75,14 @@ final class OffloadingClusterTest {
 
     @Test
     void anOutageOfTheStoreDeletesNothingAndIsNoMissingObject() throws Exception {
+        Path volume = Files.createDirectory(directory.resolve("volume"));
+        linkStoreTo(volume);
         try (var group = new OffloadingCluster(directory, 1)) {
             assertOk(group.withBackup().change(Action.OFFLOAD_ON));
             group.send(DISK_BYTES / 2);
             group.awaitOffloaded();
             group.emptyCache();
-            Path unmounted = Files.move(group.store, directory.resolve("unmounted"));
-            Files.createFile(group.store);
+            linkStoreTo(Files.createFile(directory.resolve("unmounted")));
             await().alias("the alert needs no reader")
                     .atMost(TIMEOUT)
                     .until(() -> !group.status().getProblem().isEmpty());
@@ -96,8 +98,7 @@ final class OffloadingClusterTest {
                 assertThat(group.leader().state().queues().minOffset(group.topicId(), 0))
                         .isZero();
 
-                Files.delete(group.store);
-                Files.move(unmounted, group.store);
+                linkStoreTo(volume);
                 var first = await().atMost(TIMEOUT)
                         .pollInSameThread()
                         .until(() -> consumer.poll(Duration.ofMillis(100)), messages -> !messages.isEmpty());
@@ -107,6 +108,12 @@ final class OffloadingClusterTest {
             assertThat(group.leader().archiver().status().getGapsList()).isEmpty();
             assertThat(group.clients().readWithKafka()).isEqualTo(group.sent);
         }
+    }
+
+    /** Replaces the store atomically, because the backup recreates a missing directory. */
+    private void linkStoreTo(Path target) throws IOException {
+        Path link = Files.createSymbolicLink(directory.resolve("link"), target);
+        Files.move(link, directory.resolve("store"), StandardCopyOption.ATOMIC_MOVE);
     }
 
     @Test
@@ -262,6 +269,8 @@ final class OffloadingClusterTest {
 
     @Test
     void anUnacknowledgedMessageOutlastsAnOutageAndIsThenDeadLettered() throws Exception {
+        Path volume = Files.createDirectory(directory.resolve("volume"));
+        linkStoreTo(volume);
         try (var group = new OffloadingCluster(directory, 1);
                 Producer producer = group.client.producer().build()) {
             assertOk(group.withBackup().change(Action.OFFLOAD_ON));
@@ -282,16 +291,14 @@ final class OffloadingClusterTest {
             group.emptyCache();
             ReplicatedState state = group.leader().state();
 
-            Path unmounted = Files.move(group.store, directory.resolve("unmounted"));
-            Files.createFile(group.store);
+            linkStoreTo(Files.createFile(directory.resolve("unmounted")));
             group.cluster.broker(1).advanceTime(Duration.ofHours(2));
             await().atMost(TIMEOUT).until(() -> state.queues().minOffset(unreadId, 0) == 1);
             assertThat(state.queues().minOffset(deliveredId, 0)).isZero();
 
-            Files.delete(group.store);
-            Files.move(unmounted, group.store);
+            linkStoreTo(volume);
             group.cluster.broker(1).advanceTime(Duration.ofHours(1));
-            await().atMost(TIMEOUT).until(() -> state.queues().minOffset(deliveredId, 0) == 1);
+            group.awaitRetention(() -> state.queues().minOffset(deliveredId, 0) == 1);
             int deadLettersId =
                     state.topics().topic("%DLQ%billing").orElseThrow().topicId();
             assertThat(state.queues().maxOffset(deadLettersId, 0)).isOne();

@@ -102,7 +102,10 @@ final class OffloadCommandsTest {
             }
         }
         timeRange = " --from " + start + " --to " + site.clock().instant().plusSeconds(1);
+        // The waiting bytes date from the last check of retention, which must have seen all sends.
+        Instant sent = site.clock().instant().plusMillis(1);
         awaitCommand().untilAsserted(() -> {
+            assertThat(broker().runDueTasks(sent)).isTrue();
             assertThat(offloading().path("offloadedBytes").asLong()).isGreaterThan(20L << 20);
             assertThat(offloading().path("waitingBytes").asLong(-1)).isZero();
         });
@@ -329,9 +332,13 @@ final class OffloadCommandsTest {
         }
         Path moved = Files.move(object, root.resolve("moved"));
         try {
-            Run search = site.run("message query orders --key round --timeout 2s" + timeRange);
-            assertThat(search.exitCode()).isNotZero();
-            search.assertErrContains("has no intact copy");
+            // An earlier test's reading ahead can still cache the file, and a busy machine can miss the timeout.
+            awaitCommand().untilAsserted(() -> {
+                emptyCache();
+                Run search = site.run("message query orders --key round --timeout 2s" + timeRange);
+                assertThat(search.exitCode()).isNotZero();
+                search.assertErrContains("has no intact copy");
+            });
             site.run("cluster status")
                     .assertExitCode(CliExitCodes.PARTIAL)
                     .assertOutContains("the store lacks 1 offloaded file", "topic orders, queue 0, offsets");
