@@ -413,8 +413,8 @@ final class TopicDryRunTest extends GrowingCluster {
         createTopic("visits --broker-group g1,g2 --queues 2");
         kill("g2", "g1");
 
-        runOk("g1", "topic alter visits --ttl 1h --dry-run --timeout 1s").assertErrContains("g2 was skipped");
-        runOk("g1", "topic alter visits --ttl 1h --timeout 1s");
+        runOk("g1", "topic alter visits --ttl 1h --dry-run").assertErrContains("g2 was skipped");
+        runOk("g1", "topic alter visits --ttl 1h");
     }
 
     /** Returns the CLI of a new user who manages the topics that begin with its name, once both broker groups know the user. */

@@ -122,6 +122,7 @@ final class ImportedDeadLettersTest extends MigrationFixture {
                         message -> message.id("same").body("first"));
         follow();
         cutOver();
+        awaitDeadLetters("g1", 1);
         a().create(topic, 1);
         a().addPending(
                         Kind.DEAD_LETTER,
