@@ -29,6 +29,8 @@ import org.apache.rocketmq.remoting.RPCHook;
  * <p>Both take user and secret. A producer takes count, prefix, keys, size, batch and pause (in milliseconds); an
  * option in capitals is a message property. A consumer takes orderly, and fail, a prefix of the bodies that it sends back.
  *
+ * <p>Any input makes an orderly consumer print "paused now" and accept no further message. It still commits its offsets.
+ *
  * <p>A body is PREFIX-KEY-NUMBER, padded with spaces. The output lines are "sent BODY ID BROKER QUEUE OFFSET",
  * "failed BODY CAUSE" and "received BODY ID BROKER QUEUE OFFSET RETRIES".
  */
@@ -36,6 +38,7 @@ public class RocketMqClient {
 
     static final Map<String, String> options = new HashMap<>();
     static final CountDownLatch stopped = new CountDownLatch(1);
+    static boolean isPaused;
 
     public static void main(String[] args) throws Exception {
         for (String argument : args) {
@@ -46,7 +49,9 @@ public class RocketMqClient {
         }
         new Thread(() -> {
                     try {
-                        System.in.readAllBytes();
+                        while (System.in.read() >= 0) {
+                            pause();
+                        }
                     } catch (java.io.IOException e) {
                         e.printStackTrace();
                     }
@@ -153,7 +158,15 @@ public class RocketMqClient {
         consumer.shutdown();
     }
 
-    static boolean accept(MessageExt message) {
+    static synchronized void pause() {
+        isPaused = true;
+        System.out.println("paused now");
+    }
+
+    static synchronized boolean accept(MessageExt message) {
+        if (isPaused) {
+            return false;
+        }
         System.out.println("received " + bodyOf(message) + " " + message.getMsgId() + " " + message.getBrokerName()
                 + " " + message.getQueueId() + " " + message.getQueueOffset() + " " + message.getReconsumeTimes());
         return !options.containsKey("fail") || !bodyOf(message).startsWith(options.get("fail"));

@@ -140,7 +140,7 @@ final class RealMigrationTest {
             ClientProgram follower = followThroughKills(rocketMq, site, tool, victims);
 
             awaitMore(consumer, "received");
-            consumer.stop();
+            stopOnceCommitted(rocketMq, consumer);
             awaitMore(producer, "sent");
             Map<String, Long> committed = committedOffsets(rocketMq);
             cutOverThroughKills(tool);
@@ -232,6 +232,17 @@ final class RealMigrationTest {
     private static void awaitMore(ClientProgram program, String event) {
         int count = program.lines(event).size();
         await().atMost(MigrationTool.WAIT).until(() -> program.lines(event).size() > count + 50);
+    }
+
+    /** The commit at a consumer's shutdown is not acknowledged, and can be lost. */
+    private static void stopOnceCommitted(RealRocketMq rocketMq, ClientProgram consumer)
+            throws IOException, InterruptedException {
+        consumer.pause();
+        Map<String, Long> ends = Seen.in(consumer, "received").stream()
+                .collect(Collectors.toMap(Seen::queue, message -> message.offset + 1, Math::max));
+        await().atMost(MigrationTool.WAIT)
+                .untilAsserted(() -> assertThat(committedOffsets(rocketMq)).containsAllEntriesOf(ends));
+        consumer.stop();
     }
 
     private static Map<String, Long> committedOffsets(RealRocketMq rocketMq) {

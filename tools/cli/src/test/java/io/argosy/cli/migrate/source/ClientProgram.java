@@ -1,6 +1,7 @@
 package io.argosy.cli.migrate.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,6 +35,13 @@ public record ClientProgram(Process process, Path outputFile) {
                 .withFailMessage(() -> "the program did not end successfully:\n" + output())
                 .isTrue();
         return this;
+    }
+
+    /** Returns when an orderly consumer has received its last message. */
+    public void pause() throws IOException {
+        process.getOutputStream().write('\n');
+        process.getOutputStream().flush();
+        await().until(() -> !lines("paused").isEmpty());
     }
 
     /** Stops the program in an orderly way, so that a consumer commits its offsets. */
