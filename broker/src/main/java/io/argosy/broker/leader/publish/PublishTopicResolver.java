@@ -54,6 +54,7 @@ public final class PublishTopicResolver {
     private final RecreatedTopicDetector recreatedTopicDetector;
     private final InstantSource clock;
     private final LongAdder lookups = new LongAdder();
+    private final TopicCreationWaiters waiters = new TopicCreationWaiters();
 
     /**
      * @param autoCreateGuard checks that no other broker group already hosts the topic
@@ -97,8 +98,11 @@ public final class PublishTopicResolver {
         }
     }
 
-    /** Returns the topic if it exists and currently accepts messages from the caller; otherwise empty. */
+    /** Returns the topic if it exists and currently accepts messages from the caller, and no send waits for it; otherwise empty. */
     Optional<TopicView> writableTopic(Caller caller, String name) {
+        if (waiters.hasWaiters(name)) {
+            return Optional.empty();
+        }
         return resolveExisting(caller, name).then(this::checkWritable) instanceof Outcome.Done<TopicView> found
                 ? Optional.of(found.result())
                 : Optional.empty();
@@ -116,7 +120,7 @@ public final class PublishTopicResolver {
 
     /**
      * Finds or auto-creates the topic. Calls the listener once: immediately, on the applier thread, or on a
-     * network thread.
+     * network thread. The listeners of one topic that get it are called in the order of their calls.
      *
      * @param type the type of the topic if it is auto-created
      */
@@ -159,13 +163,15 @@ public final class PublishTopicResolver {
             return;
         }
         if (topic.isPresent()) {
-            listener.accept(checkWritable(topic.get(), hasOnlyTombstones));
+            Outcome<TopicView> found = checkWritable(topic.get(), hasOnlyTombstones);
+            Consumer<Outcome<TopicView>> next = waiters.hasWaiters(name) ? waiters.add(name, listener) : listener;
+            next.accept(found);
         } else if (closed.isPresent()) {
             listener.accept(new Outcome.Busy<>(closed.get()));
         } else if (ResourceNames.isRetryTopic(name)
                 || (ResourceNames.isTraceTopic(name) && defaults.traces().enabled())) {
             // Both are local to each broker group. Retry topics take the delayed copies that other types reject.
-            create(caller, name, 1, TopicType.NORMAL, listener);
+            awaitCreation(name, listener, done -> create(caller, name, 1, TopicType.NORMAL, done));
         } else if (defaults.autoCreate().enabled() && ResourceNames.creatableBySend(name)) {
             topicAccess
                     .creationError(caller, name)
@@ -183,17 +189,33 @@ public final class PublishTopicResolver {
     /** @param create receives the listener for its outcome */
     private void ifHostedNowhere(
             CreateTopic topic, Consumer<Outcome<TopicView>> listener, Consumer<Consumer<Outcome<TopicView>>> create) {
-        var _ = autoCreateGuard
-                .createIfUnused(topic, () -> {
-                    CompletableFuture<Outcome<TopicView>> created = new CompletableFuture<>();
-                    create.accept(created::complete);
-                    return created;
-                })
-                .thenAccept(listener)
-                .exceptionally(failure -> {
-                    log.error("cannot create a topic for its first send topic={}", topic.name(), failure);
-                    return null;
-                });
+        awaitCreation(topic.name(), listener, done -> {
+            var _ = autoCreateGuard
+                    .createIfUnused(topic, () -> {
+                        CompletableFuture<Outcome<TopicView>> created = new CompletableFuture<>();
+                        create.accept(created::complete);
+                        return created;
+                    })
+                    .exceptionally(failure -> failedCreation(topic.name(), failure))
+                    .thenAccept(done);
+        });
+    }
+
+    /** @param create receives the listener for its outcome */
+    private void awaitCreation(
+            String name, Consumer<Outcome<TopicView>> listener, Consumer<Consumer<Outcome<TopicView>>> create) {
+        Consumer<Outcome<TopicView>> done = waiters.add(name, listener);
+        try {
+            create.accept(done);
+        } catch (RuntimeException failure) {
+            // All later sends to the topic would wait for this one.
+            done.accept(failedCreation(name, failure));
+        }
+    }
+
+    private static Outcome<TopicView> failedCreation(String name, Throwable failure) {
+        log.error("cannot create a topic for its first send topic={}", name, failure);
+        return new Outcome.Unknown<>();
     }
 
     /** Like {@link #resolve} for a Kafka client, whose new topic has partitions on {@link TopicDefaults#groups} broker groups. */

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.publish;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.OPEN_WRITE_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -12,6 +13,7 @@ import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
 import io.argosy.broker.leader.cluster.FakeNameServers;
 import io.argosy.broker.leader.cluster.MetadataLeader;
+import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
@@ -21,9 +23,14 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A first message, beside a dead broker group in which a consumer group has read the topic. */
 final class PublishTopicResolverTest {
@@ -45,6 +52,47 @@ final class PublishTopicResolverTest {
     @Test
     void recreatedTopicInheritsNoConsumerGroupsIfTheFeatureLevelIsTooLow() {
         assertThat(leader.groupTable.subscribers(autoCreateTopic(false))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "%RETRY%billing"})
+    void sendThatFindsTheNewTopicDoesNotOvertakeTheSendThatCreatedIt(String topic) {
+        List<String> continued = new ArrayList<>();
+        AtomicReference<PublishTopicResolver> resolver = new AtomicReference<>();
+        var afterApplying = new CommandProposer.Results() {
+            @Override
+            public <R> R result(long logIndex, Class<R> type) {
+                PublishTopicResolver topics = requireNonNull(resolver.get());
+                continued.add("combined " + topics.writableTopic(CALLER, topic).isPresent());
+                topics.resolve(CALLER, topic, TopicType.NORMAL, _ -> continued.add("second"));
+                return leader.machine.result(logIndex, type);
+            }
+        };
+        PublishTopicResolver topics = resolver(new CommandProposer(leader.raft, afterApplying), true);
+        resolver.set(topics);
+
+        topics.resolve(CALLER, topic, TopicType.NORMAL, _ -> continued.add("first"));
+
+        assertThat(continued).containsExactly("combined false", "first", "second");
+        assertThat(topics.writableTopic(CALLER, topic)).isPresent();
+    }
+
+    @Test
+    void failedCreationBlocksNoLaterSend() {
+        var waiters = new TopicCreationWaiters();
+        var continued = new AtomicInteger();
+        var first = waiters.add("orders", _ -> {
+            throw new IllegalStateException("planted by the test");
+        });
+        for (int i = 0; i < 50_000; i++) {
+            waiters.add("orders", _ -> continued.incrementAndGet()).accept(new CommandProposer.Outcome.Unknown<>());
+        }
+        assertThat(continued).hasValue(0);
+
+        first.accept(new CommandProposer.Outcome.Unknown<>());
+
+        assertThat(continued).hasValue(50_000);
+        assertThat(waiters.hasWaiters("orders")).isFalse();
     }
 
     private TopicAutoCreateGuard guardBesideDeadBrokerGroup() {
@@ -74,9 +122,9 @@ final class PublishTopicResolverTest {
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> fail("called " + method)));
     }
 
-    private int autoCreateTopic(boolean maySpread) {
-        PublishTopicResolver door = new PublishTopicResolver(
-                leader.proposer,
+    private PublishTopicResolver resolver(CommandProposer proposer, boolean maySpread) {
+        return new PublishTopicResolver(
+                proposer,
                 leader.topics,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 new TopicDefaults(leader.autoCreate, CreateTopic.RETENTION_DEFAULT),
@@ -84,11 +132,15 @@ final class PublishTopicResolverTest {
                 () -> maySpread,
                 OPEN_WRITE_GATE,
                 leader.clock);
-        door.resolve(
-                CALLER,
-                "orders",
-                TopicType.NORMAL,
-                outcome -> assertThat(outcome.isDone()).isTrue());
+    }
+
+    private int autoCreateTopic(boolean maySpread) {
+        resolver(leader.proposer, maySpread)
+                .resolve(
+                        CALLER,
+                        "orders",
+                        TopicType.NORMAL,
+                        outcome -> assertThat(outcome.isDone()).isTrue());
         return leader.topics.topic("orders").orElseThrow().topicId();
     }
 }
