@@ -14,8 +14,10 @@ import io.argosy.server.remoting.ProducerQueueList;
 import io.argosy.server.remoting.RemotingSocket;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -164,7 +166,18 @@ final class OrderedTopicsTest extends GrowingCluster {
         createTopic(topic + " --ordered --queues 4 --groups 2");
         awaitList(topic, BOTH);
         awaitStoredHosts(topic, 1);
-        runOk("g1", "produce " + topic + " --count 20");
+        // Messages without a key can all go to one queue, and a host without messages accepts another host.
+        try (var client = client("g1");
+                var producer = client.producer().build()) {
+            Set<String> usedHosts = new HashSet<>();
+            for (int key = 0; key < 20; key++) {
+                Message message = Message.builder(topic, new byte[1])
+                        .partitionKey("key-" + key)
+                        .build();
+                usedHosts.add(producer.send(message).queue().group());
+            }
+            assertThat(usedHosts).containsExactlyInAnyOrder("g1", "g2");
+        }
     }
 
     private String apply(String topics) throws IOException {
