@@ -131,6 +131,7 @@ public final class BrokerFixtures {
                 CompactionPolicy.NONE,
                 StoredQueueList.NONE,
                 Optional.empty(),
-                /* importEndIndex= */ 0);
+                /* importEndIndex= */ 0,
+                TopicSettings.NONE);
     }
 }

@@ -9,7 +9,6 @@ import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.Recall;
-import io.argosy.broker.state.command.RecordPeerSettings;
 import io.argosy.broker.state.command.RecordPeerTopics;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.group.CommittedOffset;
@@ -35,9 +34,7 @@ import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessTable;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -48,12 +45,10 @@ import java.util.UUID;
  */
 final class GoldenLevel23Features {
 
-    private static final ByteString PEER_SETTINGS = ByteString.copyFrom(new ConfigureTopic(
-                    0,
-                    "ledger",
-                    TopicSettings.NONE.withRetention(Duration.ofDays(400)).withChangeTime(7),
-                    true)
-            .encode());
+    private static final String PARTIALLY_CHANGED = "partially-changed";
+    private static final TopicSettings PARTIAL_CHANGE = TopicSettings.NONE
+            .withRetention(GoldenWriter.LONG_RETENTION.multipliedBy(2))
+            .withChangeTime(7);
 
     /** {@link GoldenFeatures} stores it with the other cluster settings. */
     static final TokenIssuer ISSUER = GoldenLevel22Features.ISSUER.toBuilder()
@@ -128,9 +123,8 @@ final class GoldenLevel23Features {
         copyOffsets(writer, cluster);
         writer.commit(new RecordPeerTopics(GoldenWriter.now(), "g9", true, List.of("deleted", "steps")));
         writer.commit(new RecordPeerTopics(GoldenWriter.now(), "g9", false, List.of("deleted")));
-        writer.commit(new RecordPeerSettings(
-                GoldenWriter.now(), "g9", Map.of("ledger", PEER_SETTINGS, "deleted", PEER_SETTINGS)));
-        writer.commit(new RecordPeerSettings(GoldenWriter.now(), "g9", Map.of("deleted", ByteString.EMPTY)));
+        writer.commit(new CreateTopic(GoldenWriter.now(), PARTIALLY_CHANGED, 1, GoldenWriter.LONG_RETENTION));
+        writer.commit(new ConfigureTopic(GoldenWriter.now(), PARTIALLY_CHANGED, PARTIAL_CHANGE.asPartial()));
         int topicId = createTopicWithThreeMessages(writer, cluster, TOPIC);
         writer.commit(new CancelPendingMessage(
                 GoldenWriter.now(), CancelPendingMessage.NO_TICKET, topicId, Optional.of(RECALL), 0));
@@ -235,7 +229,8 @@ final class GoldenLevel23Features {
         assertThat(state.offsetCopies().offset(COPIED_HOST, GROUP, COPIED_PARTITION))
                 .contains(COPIED);
         assertThat(state.peerTopics().topicsOf("g9")).containsExactly("steps");
-        assertThat(state.peerSettings().settingsOf("g9")).isEqualTo(Map.of("ledger", PEER_SETTINGS));
+        assertThat(state.topics().topic(PARTIALLY_CHANGED).orElseThrow().partialChanges())
+                .isEqualTo(PARTIAL_CHANGE);
         assertThat(state.pending().recalls().find(idOf(state, TOPIC), RECALL.dueMillis(), RECALL.id()))
                 .contains(RECALL);
         assertThat(settings.getTokenIssuersList()).contains(ISSUER);

@@ -4,7 +4,6 @@ import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.directory.DirectoryTable;
-import io.argosy.broker.state.directory.PeerSettingsTable;
 import io.argosy.broker.state.directory.PeerTopicTable;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
@@ -48,7 +47,6 @@ public record ReplicatedState(
         ClusterSettingsApplier settings,
         DirectoryTable directory,
         PeerTopicTable peerTopics,
-        PeerSettingsTable peerSettings,
         OffsetCopyTable offsetCopies,
         ImportTable imports,
         AuditLog auditLog,
@@ -108,7 +106,6 @@ public record ReplicatedState(
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         DirectoryTable directory = new DirectoryTable(store);
         PeerTopicTable peerTopics = new PeerTopicTable(store);
-        PeerSettingsTable peerSettings = new PeerSettingsTable(store);
         progress.setCoordinatorEpoch(directory::ownCoordinatorEpoch);
         AuditLog changes = new AuditLog(store);
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
@@ -148,7 +145,6 @@ public record ReplicatedState(
                         settings,
                         directory,
                         peerTopics,
-                        peerSettings,
                         offsetCopies,
                         imports,
                         changes,
@@ -169,7 +165,6 @@ public record ReplicatedState(
                 settings,
                 directory,
                 peerTopics,
-                peerSettings,
                 offsetCopies,
                 imports,
                 changes,

@@ -4,25 +4,39 @@ import static io.argosy.cli.TestClusters.awaitCommand;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.BrokerInternals;
+import io.argosy.embedded.topology.Topology;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** The host g2 is down, and the name server has forgotten it. The first change of a new copy starts from the settings of g2. */
+/** Copies were created and changed while their host g2 was down and the name server had forgotten it. Now g2 is back. */
 final class CopiesFromAnOutageTest extends GrowingCluster {
 
+    private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
+
+    @Override
+    Topology withSettings(Topology topology) {
+        return topology.withGroupSetting("g2", "topic.retention", "30d");
+    }
+
     @BeforeAll
-    void stopTheHost() throws Exception {
+    void changeCopiesDuringAnOutage() throws Exception {
         createTopic("ledger --broker-group g2 --retention forever");
         createTopic("steps --broker-group g2 --retention forever --type fifo");
-        createTopic("prices --broker-group g2 --retention forever --max-compaction-lag 1h");
+        createTopic("plain --broker-group g2");
+        createTopic("twice --broker-group g2");
+        var first = BrokerInternals.brokerGroupsOf(requireNonNull(brokers.get("g1")));
         var state = BrokerInternals.stateOf(requireNonNull(brokers.get("g1")));
-        awaitCommand().untilAsserted(() -> {
-            assertThat(state.peerSettings().settingsOf("g2")).containsKeys("ledger", "steps", "prices");
-            assertThat(state.peerTopics().topicsOf("g2")).contains("steps");
-        });
+        awaitCommand().until(() -> state.peerTopics().topicsOf("g2").contains("steps"));
+        awaitCommand().until(() -> first.view().mayHost("g2", "twice"));
+        createTopic("late --broker-group g2 --retention forever");
         kill("g2", "g1");
         start(3);
         awaitAllLeaders();
@@ -30,37 +44,91 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         awaitCommand().until(() -> joined.stored().listings().size() == 3);
         restartNameServer();
         awaitAllLeaders();
+
+        for (String copy : List.of(
+                "ledger --broker-group g3",
+                "plain --broker-group g1",
+                "late --broker-group g1",
+                "twice --broker-group g1 --retention 30d --retention-bytes 1MiB")) {
+            createTopic(copy);
+        }
+        awaitCommand().untilAsserted(() -> createTopic("steps --broker-group g1 --type fifo --if-not-exists"));
+        for (String topic : List.of("ledger", "steps", "plain", "late", "twice")) {
+            awaitCommand().untilAsserted(() -> runOk("g1", "topic alter " + topic + " --ttl 1h"));
+        }
+        createTopic("reused --broker-group g1");
+        awaitCommand().untilAsserted(() -> runOk("g1", "topic alter reused --retention 1h --yes"));
+        awaitCommand()
+                .untilAsserted(
+                        () -> run("topic delete reused --broker-group g1 --yes").assertSucceeded());
+        changeTwoCopiesInTurn();
+        start(2);
+        awaitAllLeaders();
     }
 
-    private void assertChangeKeepsRetention(String topic) throws IOException {
-        assertThat(runForJsonField("topic alter " + topic + " --ttl 1h", "retentionMillis"))
-                .isEqualTo("-1");
+    /** The last change reaches g1 before its synchronization has the second. */
+    private void changeTwoCopiesInTurn() throws IOException {
+        createTopic("turns --broker-group g1");
+        createTopic("turns --broker-group g3");
+        awaitCommand().untilAsserted(() -> runOk("g1", "topic alter turns --broker-group g3 --retention 1d --yes"));
+        awaitCommand()
+                .untilAsserted(() -> assertThat(
+                                describe("turns", "g1").path("retentionMillis").asLong())
+                        .isEqualTo(24 * HOUR_MILLIS));
+        runOk("g1", "topic alter turns --broker-group g3 --retention forever");
+        runOk("g1", "topic alter turns --broker-group g1 --ttl 1h");
+    }
+
+    private JsonNode describe(String topic, String group) throws IOException {
+        return runForJson("topic describe " + topic + " --broker-group " + group);
+    }
+
+    private void awaitSettings(String topic, String group, long retentionMillis) {
+        awaitCommand().untilAsserted(() -> {
+            JsonNode copy = describe(topic, group);
+            assertThat(copy.path("ttlMillis").asLong()).isEqualTo(HOUR_MILLIS);
+            assertThat(copy.path("retentionMillis").asLong()).isEqualTo(retentionMillis);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ledger, g3", "steps, g1", "late, g1"})
+    void bothCopiesGetTheChosenSettingsAndTheChange(String topic, String groupOfCopy) {
+        awaitSettings(topic, "g2", -1);
+        awaitSettings(topic, groupOfCopy, -1);
     }
 
     @Test
-    void brokerGroupThatJoinedMeanwhileGetsTheSettingsFromAnother() throws IOException {
-        createTopic("ledger --broker-group g3");
-
-        awaitCommand().untilAsserted(() -> runOk("g1", "topic describe ledger --broker-group g3"));
-        assertChangeKeepsRetention("ledger");
+    void hostKeepsItsOwnDefaults() {
+        awaitSettings("plain", "g2", Duration.ofDays(30).toMillis());
     }
 
     @Test
-    void replacementOfAFifoTopicIsNoException() throws IOException {
-        awaitCommand().untilAsserted(() -> createTopic("steps --broker-group g1 --type fifo"));
-
-        assertChangeKeepsRetention("steps");
+    void changeOfOneCopyKeepsTheEarlierChangeOfAnother() {
+        awaitSettings("turns", "g1", -1);
+        awaitSettings("turns", "g3", -1);
     }
 
     @Test
-    void dryRunUsesTheSettingsWithoutStoringThem() throws IOException {
-        String retention =
-                createTopic("prices --broker-group g1").path("retentionMillis").asText();
+    void restoredCopyChangesNoNewerTopic() throws IOException {
+        createTopic("reused --broker-group g3 --retention forever");
 
-        assertFails(CliExitCodes.REJECTED, "topic alter prices --min-compaction-lag 2h --dry-run", "must not be below");
-        runOk("g1", "topic alter prices --retention 7d --dry-run").assertErrContains("--retention forever");
+        assertFails(
+                CliExitCodes.REJECTED, "topic undelete reused --broker-group g1", "would get the restored settings");
+    }
 
-        assertThat(runForJsonField("topic describe prices --broker-group g1", "retentionMillis"))
-                .isEqualTo(retention);
+    @Test
+    void laterChangeGivesTheHostNoLimitOfTheCopy() throws IOException {
+        awaitSettings("twice", "g2", Duration.ofDays(30).toMillis());
+        JsonNode limit = describe("twice", "g2").path("retentionBytes");
+        assertThat(describe("twice", "g1").path("retentionBytes")).isNotEqualTo(limit);
+
+        runOk("g1", "topic alter twice --broker-group g1 --permission read");
+
+        awaitCommand()
+                .untilAsserted(() -> assertThat(
+                                describe("twice", "g2").path("permission").asText())
+                        .isEqualTo("read"));
+        assertThat(describe("twice", "g2").path("retentionBytes")).isEqualTo(limit);
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.broker.BrokerInternals;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.embedded.topology.Topology;
@@ -140,12 +141,8 @@ final class FurtherCopiesTest extends GrowingCluster {
         createTopic("plain --broker-group g2 --queues 1");
         startReadingFromLatest("plain", "g2", "readers");
         createTopic("ledger --broker-group g2 --retention forever --when-full refuse");
-        createTopic("reborn --broker-group g2 --retention 1m");
-        runOk("g1", "topic alter reborn --ttl 1m");
-        awaitSettingsOfG2("1h");
-        runOk("g1", "topic delete reborn --yes");
-        createTopic("reborn --broker-group g2");
-        awaitSettingsOfG2("2h");
+        var peers = BrokerInternals.brokerGroupsOf(requireNonNull(brokers.get("g1")));
+        awaitCommand().until(() -> peers.view().mayHost("g2", "ledger"));
         kill("g2", "g1");
 
         createTopic("plain --retention 1m");
@@ -153,7 +150,6 @@ final class FurtherCopiesTest extends GrowingCluster {
         killUnobserved("g1");
         start(1);
         awaitAllLeaders();
-        assertThat(createTopic("reborn").has("ttlMillis")).isFalse();
         createTopic("ledger --retention 1d");
         runOk("g1", "topic alter ledger --permission read");
         start(2);
@@ -167,15 +163,6 @@ final class FurtherCopiesTest extends GrowingCluster {
         assertThat(describe("ledger", "g2").path("whenFull").asText()).isEqualTo("refuse");
         assertThat(describe("plain", "g2").path("retentionMillis").asLong()).isEqualTo(7_200_000);
         assertReadsAllMessages("plain", "readers");
-    }
-
-    /** Waits until g1 has copied a change that g2 has made after all earlier ones. */
-    private void awaitSettingsOfG2(String ttl) throws IOException {
-        createTopic("marker --groups 2 --if-not-exists");
-        JsonNode changed = runForJson("topic alter marker --broker-group g2 --ttl " + ttl);
-        awaitCommand()
-                .untilAsserted(() ->
-                        assertThat(describe("marker", "g1").path("ttlMillis")).isEqualTo(changed.path("ttlMillis")));
     }
 
     @Test

@@ -50,13 +50,8 @@ public interface BrokerGroupNetwork {
     /** Returns a future of one page of the settings of topics and consumer groups. Any replica responds. */
     CompletableFuture<SettingsPage> listSettings(String address, SettingsQuery query);
 
-    /**
-     * @param after the previous page's {@code next}; empty for the first page
-     * @param wantedRecord present to ask only for the settings that the responder has recorded for a topic of another broker group
-     */
-    record SettingsQuery(long knownRevision, String after, int featureLevel, Optional<PeerTopic> wantedRecord) {}
-
-    record PeerTopic(String host, String topic) {}
+    /** @param after the previous page's {@code next}; empty for the first page */
+    record SettingsQuery(long knownRevision, String after, int featureLevel) {}
 
     /**
      * @param copies encoded commands; none if the caller knows the revision

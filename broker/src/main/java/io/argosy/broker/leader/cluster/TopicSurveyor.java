@@ -1,16 +1,11 @@
 package io.argosy.broker.leader.cluster;
 
-import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.cluster.BrokerGroupNetwork.PeerTopic;
-import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsQuery;
 import io.argosy.broker.leader.cluster.Members.Member;
-import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +51,13 @@ public final class TopicSurveyor {
             this(copy, claims, Optional.empty(), Map.of(), false, Optional.empty(), List.of());
         }
     }
+
+    /**
+     * The other copies of a topic, with their settings.
+     *
+     * @param isComplete whether every host has responded, and no other broker group is down. Its last report can lack a new topic
+     */
+    public record HostSettings(List<TopicView> copies, boolean isComplete) {}
 
     /** A change in progress. Release it once it has been applied or rejected. */
     public final class Claim {
@@ -96,65 +97,28 @@ public final class TopicSurveyor {
         return members.refresh().thenCompose(others -> survey(topic, others, immovableHost, /* isHurried= */ true));
     }
 
-    /**
-     * Returns the other copy with the newest settings, among those that were last changed before that time. A host that is down
-     * counts with its remembered settings. It makes no call for a topic that no other broker group may host.
-     */
-    public CompletableFuture<Optional<TopicView>> findNewestCopy(String topic, long beforeMillis) {
-        List<String> hosts = members.nameServers().placements(topic).stream()
-                .filter(route -> route.group().available())
-                .map(route -> route.group().name())
-                .toList();
-        List<Member> others = members.list().stream()
-                .filter(member -> hosts.contains(member.name()))
-                .toList();
-        return survey(topic, others, Optional.empty(), /* isHurried= */ true)
-                .thenCombine(
-                        rememberedCopies(topic),
-                        (copies, remembered) -> Stream.concat(copies.topics(), remembered.stream())
-                                .filter(copy -> copy.changedMillis() < beforeMillis)
-                                .max(Comparator.comparingLong(TopicView::changedMillis)));
-    }
-
-    private CompletableFuture<List<TopicView>> rememberedCopies(String topic) {
-        List<CompletableFuture<List<ByteString>>> records = recall(topic, Optional.empty()).downHosts().stream()
-                .flatMap(host -> findRecords(new PeerTopic(host, topic)))
-                .toList();
-        return CompletableFuture.allOf(records.toArray(CompletableFuture[]::new))
-                .thenApply(_ -> records.stream()
-                        .flatMap(found -> found.resultNow().stream())
-                        .map(command -> ConfigureTopic.decode(command.asReadOnlyByteBuffer()))
-                        .map(command -> TopicView.of(topic, 0, command.settings()))
-                        .toList());
-    }
-
-    /** A broker group that has joined or returned during the host's outage has no record, and asks the others for theirs. */
-    private Stream<CompletableFuture<List<ByteString>>> findRecords(PeerTopic wanted) {
-        ByteString own = broker.state().peerSettings().settingsOf(wanted.host()).get(wanted.topic());
-        if (own != null) {
-            return Stream.of(CompletableFuture.completedFuture(List.of(own)));
+    /** Asks only the broker groups that may host the topic. It does not wait for those that are known to be down. */
+    public CompletableFuture<HostSettings> surveyHosts(String topic) {
+        Set<String> routed = new HashSet<>();
+        Set<String> available = new HashSet<>();
+        for (TopicQueues route : members.nameServers().placements(topic)) {
+            routed.add(route.group().name());
+            if (route.group().available()) {
+                available.add(route.group().name());
+            }
         }
-        if (!broker.state().features().isOn(Feature.PEER_TOPICS)) {
-            return Stream.empty();
-        }
-        return members.list().stream()
-                .filter(member ->
-                        !member.name().equals(wanted.host()) && !members.view().isUnresponsive(member.name()))
-                .flatMap(member -> member.address().stream())
-                .map(address -> askForRecord(address, wanted));
-    }
-
-    private CompletableFuture<List<ByteString>> askForRecord(String address, PeerTopic wanted) {
-        var query = new SettingsQuery(0, "", broker.state().features().current(), Optional.of(wanted));
-        return broker.network()
-                .listSettings(address, query)
-                // An older broker responds with its own settings.
-                .thenApply(page ->
-                        page.sharedLevel() < Feature.PEER_TOPICS.level() ? List.<ByteString>of() : page.copies())
-                .exceptionally(failure -> {
-                    log.debug("a broker group has not sent its record address={} record={}", address, wanted, failure);
-                    return List.of();
-                });
+        ClusterView view = members.view();
+        List<Member> hosts = members.list().stream()
+                .filter(member -> routed.contains(member.name()) || view.mayHost(member.name(), topic))
+                .toList();
+        List<Member> running = hosts.stream()
+                .filter(member -> available.contains(member.name()) || !view.isUnresponsive(member.name()))
+                .toList();
+        boolean allRun = members.list().stream()
+                .allMatch(member -> member.address().isPresent() && !view.isUnresponsive(member.name()));
+        return survey(topic, running, Optional.empty(), /* isHurried= */ true)
+                .thenApply(copies -> new HostSettings(
+                        copies.topics().toList(), allRun && copies.reports().size() == hosts.size()));
     }
 
     /**

@@ -77,10 +77,7 @@ public final class SettingsPoller {
             }
         }
         if (takesTurn && (isStarting || topics.mayPropose())) {
-            start(
-                    "the settings of topics and consumer groups",
-                    next,
-                    address -> copyTopicSettings(next.name(), address));
+            start("the settings of topics and consumer groups", next, this::copyTopicSettings);
         }
     }
 
@@ -95,7 +92,7 @@ public final class SettingsPoller {
 
     private CompletableFuture<Boolean> copyFrom(Peer peer) {
         int poll = pollCount.get();
-        return topics.copyFrom(peer.listing().name(), peer.address())
+        return topics.copyFrom(peer.address())
                 .thenCombine(users.copyFrom(peer.address()), Boolean::logicalAnd)
                 .thenApply(copied -> {
                     if (copied) {
@@ -118,8 +115,8 @@ public final class SettingsPoller {
                 .toList();
     }
 
-    private CompletableFuture<Boolean> copyTopicSettings(String member, String address) {
-        return topics.copyFrom(member, address).whenComplete((copied, failure) -> {
+    private CompletableFuture<Boolean> copyTopicSettings(String address) {
+        return topics.copyFrom(address).whenComplete((copied, failure) -> {
             if (failure != null || copied) {
                 hasStartupWaitEnded = true;
             }

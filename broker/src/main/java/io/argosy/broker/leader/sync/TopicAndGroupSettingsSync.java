@@ -2,33 +2,23 @@ package io.argosy.broker.leader.sync;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster.Dependencies;
-import io.argosy.broker.leader.cluster.BrokerGroupNetwork.PeerTopic;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsPage;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsQuery;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ConfigureTopic;
-import io.argosy.broker.state.command.RecordPeerSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Copies newer settings of topics and consumer groups from another broker group. Thread-safe. */
 public final class TopicAndGroupSettingsSync {
     private static final Logger log = LoggerFactory.getLogger(TopicAndGroupSettingsSync.class);
-
-    /** The settings of a topic take less than 4 KiB. */
-    private static final int TOPICS_PER_COMMAND = 200;
 
     /**
      * A complete copy of one replica's settings.
@@ -58,11 +48,6 @@ public final class TopicAndGroupSettingsSync {
         int sharedLevel = Math.min(query.featureLevel(), state.features().current());
         // The revision also changes when more settings are included, so that the caller fetches them.
         long revision = revisionBase + (Feature.LEVEL_SUPPORTED + 1) * settings.revision() + sharedLevel;
-        PeerTopic wanted = query.wantedRecord().orElse(null);
-        if (wanted != null) {
-            ByteString record = state.peerSettings().settingsOf(wanted.host()).get(wanted.topic());
-            return new SettingsPage(revision, sharedLevel, record == null ? List.of() : List.of(record), "");
-        }
         if (query.knownRevision() == revision) {
             return new SettingsPage(revision, sharedLevel, List.of(), "");
         }
@@ -79,7 +64,7 @@ public final class TopicAndGroupSettingsSync {
     }
 
     /** Returns a future of whether this replica has applied all newer settings. Otherwise, the next copy begins at the first page. */
-    CompletableFuture<Boolean> copyFrom(String member, String address) {
+    CompletableFuture<Boolean> copyFrom(String address) {
         long topicsVersion = synchronizer.topics().version();
         Copied last = copiedByAddress.get(address);
         long knownRevision = last != null && last.topicsVersion == topicsVersion ? last.revision : 0;
@@ -87,63 +72,25 @@ public final class TopicAndGroupSettingsSync {
             if (first.revision() == knownRevision) {
                 return CompletableFuture.completedFuture(true);
             }
-            Map<String, ByteString> ofOtherTopics = new ConcurrentHashMap<>();
-            return copyPages(address, first, ofOtherTopics).thenApply(applied -> {
+            return copyPages(address, first).thenApply(applied -> {
                 if (applied) {
                     copiedByAddress.put(address, new Copied(first.revision(), topicsVersion));
-                    recordSettings(member, address, ofOtherTopics);
                 }
                 return applied;
             });
         });
     }
 
-    /**
-     * Makes the member's records equal to {@code current}. No copy waits for this, because a full log rejects the command, and the
-     * deletion that would free space waits for the copy.
-     */
-    private void recordSettings(String member, String address, Map<String, ByteString> current) {
-        if (!broker.state().features().isOn(Feature.PEER_TOPICS)) {
-            return;
-        }
-        Map<String, ByteString> recorded = broker.state().peerSettings().settingsOf(member);
-        Map<String, ByteString> changes = new HashMap<>(current);
-        changes.entrySet().removeAll(recorded.entrySet());
-        recorded.keySet().stream()
-                .filter(topic -> !current.containsKey(topic))
-                .forEach(topic -> changes.put(topic, ByteString.EMPTY));
-        changes.entrySet().stream()
-                .gather(Gatherers.windowFixed(TOPICS_PER_COMMAND))
-                .map(some -> some.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)))
-                .forEach(some -> broker.proposer()
-                        .propose(new RecordPeerSettings(broker.clock().millis(), member, some), outcome -> {
-                            if (!outcome.isDone()) {
-                                copiedByAddress.remove(address);
-                            }
-                        }));
-    }
-
     private CompletableFuture<SettingsPage> request(String address, long knownRevision, String after) {
         var query = new SettingsQuery(
-                knownRevision, after, broker.state().features().current(), Optional.empty());
+                knownRevision, after, broker.state().features().current());
         return broker.network().listSettings(address, query);
     }
 
-    /** @param ofOtherTopics receives the commands for the topics that this broker group lacks */
-    private CompletableFuture<Boolean> copyPages(
-            String address, SettingsPage page, Map<String, ByteString> ofOtherTopics) {
-        for (ByteString copy : page.copies()) {
-            if (Command.kindOf(copy.asReadOnlyByteBuffer()) == Command.Kind.CONFIGURE) {
-                String topic =
-                        ConfigureTopic.decode(copy.asReadOnlyByteBuffer()).name();
-                if (synchronizer.topics().topic(topic).isEmpty()) {
-                    ofOtherTopics.put(topic, copy);
-                }
-            }
-        }
+    private CompletableFuture<Boolean> copyPages(String address, SettingsPage page) {
         return proposeNewerSettings(address, page).thenCompose(applied -> {
             if (applied && !page.next().isEmpty()) {
-                return request(address, 0, page.next()).thenCompose(next -> copyPages(address, next, ofOtherTopics));
+                return request(address, 0, page.next()).thenCompose(next -> copyPages(address, next));
             }
             return CompletableFuture.completedFuture(applied);
         });

@@ -111,7 +111,7 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     /** A copy with older settings than a deleted one belongs to another topic, and would adopt the restored settings. */
     void requireNoOlderSettings(long changedMillis) {
         others.reports().forEach((host, report) -> {
-            long theirMillis = report.topic().map(TopicView::changedMillis).orElse(Long.MAX_VALUE);
+            long theirMillis = report.topic().map(TopicView::lastChangeMillis).orElse(Long.MAX_VALUE);
             if (theirMillis < changedMillis && ResourceNames.creatableBySend(name)) {
                 throw conflictWith(
                         host,

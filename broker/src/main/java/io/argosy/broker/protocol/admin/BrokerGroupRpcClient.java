@@ -149,8 +149,6 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
                 .setAfter(query.after())
                 .setWithReserves(query.featureLevel() >= Feature.RESERVES.level())
                 .setFeatureLevel(query.featureLevel());
-        query.wantedRecord()
-                .ifPresent(wanted -> request.setRecordedHost(wanted.host()).setRecordedTopic(wanted.topic()));
         return poll(address, AdminGrpc.getListChangedSettingsMethod(), request.build())
                 .thenApply(page -> new SettingsPage(
                         page.getRevision(), page.getFeatureLevel(), page.getCopiesList(), page.getNext()));

@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.cluster.BrokerGroupNetwork.PeerTopic;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsPage;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.SettingsQuery;
 import io.argosy.broker.leader.sync.TopicAndGroupSettingsSync;
@@ -8,7 +7,6 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListChangedSettingsResponse;
 import java.security.SecureRandom;
-import java.util.Optional;
 
 /**
  * Serves the settings of topics and consumer groups to other broker groups. A broker group copies the settings that are
@@ -24,10 +22,7 @@ final class SettingsSyncHandler {
 
     void listSettings(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
         int callerLevel = Math.max(request.getFeatureLevel(), request.getWithReserves() ? Feature.RESERVES.level() : 0);
-        Optional<PeerTopic> wantedRecord = request.getRecordedTopic().isEmpty()
-                ? Optional.empty()
-                : Optional.of(new PeerTopic(request.getRecordedHost(), request.getRecordedTopic()));
-        var query = new SettingsQuery(request.getKnownRevision(), request.getAfter(), callerLevel, wantedRecord);
+        var query = new SettingsQuery(request.getKnownRevision(), request.getAfter(), callerLevel);
         SettingsPage page = TopicAndGroupSettingsSync.respond(dependencies.state(), randomRevisionBase, query);
         call.respond(ListChangedSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)

@@ -216,23 +216,30 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
         run(call)
                 .adoptNewestSettings(
                         request,
-                        run -> run.alter(
-                                request,
-                                plan -> call.reserveQueues(request.getName(), queuesOf(plan)),
-                                plan -> configure(request, plan, call)));
+                        baseline -> baseline.run()
+                                .alter(
+                                        request,
+                                        plan -> call.reserveQueues(request.getName(), queuesOf(plan)),
+                                        plan -> configure(request, plan, baseline.isPartial(), call)));
     }
 
-    private void configure(AlterTopicRequest request, Accepted plan, AdminCall<AlterTopicResponse> call) {
+    private void configure(
+            AlterTopicRequest request, Accepted plan, boolean isPartial, AdminCall<AlterTopicResponse> call) {
         long now = clock.millis();
         RetentionGracePeriod grace = gracePeriodOf(request, plan.settings(), call, now);
         long tooOld = countExpiringMessages(request, grace, now);
         TopicSettings settings = withReserveLimits(request.getName(), plan.settings())
                 .withChangeTime(call.settingsChangeMillis(request.getChangedMillis(), now))
                 .withRetentionGracePeriod(grace);
-        call.propose(new ConfigureTopic(now, request.getName(), settings), TopicCommandOutcome.class, outcome -> {
+        var command = new ConfigureTopic(now, request.getName(), isPartial ? settings.asPartial() : settings);
+        call.propose(command, TopicCommandOutcome.class, outcome -> {
             if (outcome instanceof TopicCommandOutcome.Altered altered) {
                 boolean waits = now < altered.topic().retentionGracePeriod().untilMillis();
-                return accepted(AdminResponses.toProto(altered.topic(), now), plan, waits ? tooOld : 0);
+                // The time tells tools that the unavailable hosts will copy the change.
+                TopicInfo topic = AdminResponses.toProto(altered.topic(), now).toBuilder()
+                        .setChangedMillis(altered.topic().lastChangeMillis())
+                        .build();
+                return accepted(topic, plan, waits ? tooOld : 0);
             }
             return AlterTopicResponse.newBuilder()
                     .setStatus(failureStatus(outcome))
@@ -258,7 +265,7 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             }
         };
         new TopicChangeRun(broker, clock, call, Mode.PREVIEW, limits, broker.topics()::topic, call::end)
-                .adoptNewestSettings(change, run -> preview(change, run, call));
+                .adoptNewestSettings(change, baseline -> preview(change, baseline.run(), call));
     }
 
     private void preview(AlterTopicRequest change, TopicChangeRun run, AdminCall<AlterTopicResponse> call) {
@@ -338,7 +345,7 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 UndeleteHandler.nameAfterUndelete(request),
                 TopicCopy.of(topic),
                 request.getDryRun() || request.getOnlyCopy(),
-                request.getReplace() ? 0 : topic.changedMillis(),
+                request.getReplace() ? 0 : topic.lastChangeMillis(),
                 topic.isImporting());
         run(call).decide(change, plan -> restore.run());
     }

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.TopicCopies;
 import io.argosy.broker.leader.cluster.TopicCopy;
+import io.argosy.broker.leader.cluster.TopicSurveyor.HostSettings;
 import io.argosy.broker.leader.topic.HostLimits;
 import io.argosy.broker.leader.topic.TopicChange;
 import io.argosy.broker.leader.topic.TopicPlan;
@@ -14,9 +15,9 @@ import io.argosy.broker.leader.topic.TopicPlan.Step;
 import io.argosy.broker.leader.topic.TopicRules;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureTopic;
-import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
-import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicSettingsMerge;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -25,11 +26,13 @@ import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.TopicType;
 import io.grpc.MethodDescriptor;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Collects the copies of a topic, has {@link TopicRules} decide the change, and runs the steps of its plan, on the leader. A dry
@@ -129,26 +132,65 @@ record TopicChangeRun(
     }
 
     /**
-     * Continues with a run in which the topic has the settings of another copy, if they are newer. A change of this copy would
-     * otherwise make its outdated settings the newest, which all hosts adopt. A dry run does not store them.
+     * The start of a change of settings.
+     *
+     * @param run finds the topic with the newest settings of the running hosts
+     * @param isPartial whether the change must replace only the settings that it names
      */
-    void adoptNewestSettings(AlterTopicRequest request, Consumer<TopicChangeRun> next) {
+    record Baseline(TopicChangeRun run, boolean isPartial) {}
+
+    /**
+     * Adopts the settings of another copy, if they are newer. A change of this copy would otherwise make its outdated settings the
+     * newest, which all hosts adopt. A dry run does not store them.
+     */
+    void adoptNewestSettings(AlterTopicRequest request, Consumer<Baseline> next) {
         BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
         if (cluster == null || !TopicProtoConverter.toSettings(request).hasClusterWideSettings()) {
-            next.accept(this);
+            next.accept(new Baseline(this, /* isPartial= */ false));
             return;
         }
-        var synchronizer =
-                new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups());
+        var baseline = cluster.topicSurveyor().surveyHosts(request.getName()).thenCompose(hosts -> {
+            CompletableFuture<TopicChangeRun> adopted = completedFuture(this);
+            for (TopicView copy : copiesToAdopt(hosts, request)) {
+                adopted = adopted.thenCompose(run -> run.adopt(copy, cluster));
+            }
+            return adopted.thenApply(run -> new Baseline(run, run.needsPartialChange(request.getName(), hosts)));
+        });
+        call.after(baseline, next);
+    }
+
+    /** Returns the copy with the newest complete settings, and those with partial changes, in the order of their changes. */
+    private static List<TopicView> copiesToAdopt(HostSettings hosts, AlterTopicRequest request) {
         // Another host can already have this change, from the same tool.
         long beforeMillis = request.getChangedMillis() == 0 ? Long.MAX_VALUE : request.getChangedMillis();
-        var adopted = cluster.topicSurveyor()
-                .findNewestCopy(request.getName(), beforeMillis)
-                .thenCompose(newest -> newest.flatMap(
-                                copy -> synchronizer.toLocalCommand(copy, cluster.lowestFeatureLevel(), clock.millis()))
-                        .map(this::adopt)
-                        .orElse(completedFuture(this)));
-        call.after(adopted, next);
+        Optional<TopicView> newest = hosts.copies().stream()
+                .filter(copy -> copy.changedMillis() != 0 && copy.changedMillis() < beforeMillis)
+                .max(Comparator.comparingLong(TopicView::changedMillis));
+        Stream<TopicView> withoutChangeTime = hosts.copies().stream().filter(copy -> copy.changedMillis() == 0);
+        return Stream.concat(newest.stream(), withoutChangeTime)
+                .sorted(Comparator.comparingLong(TopicView::lastChangeMillis))
+                .toList();
+    }
+
+    /** Settings without a change time must not replace different ones of another host, which may be down (ADR 152). */
+    private boolean needsPartialChange(String name, HostSettings hosts) {
+        TopicView own = topics.apply(name).orElse(null);
+        if (own == null
+                || own.changedMillis() != 0
+                || !broker.state().features().isOn(Feature.PARTIAL_CHANGES)) {
+            return false;
+        }
+        return !hosts.isComplete()
+                || hosts.copies().stream()
+                        .anyMatch(copy -> copy.changedMillis() == 0
+                                && !copy.clusterWideSettings().equals(own.clusterWideSettings()));
+    }
+
+    private CompletableFuture<TopicChangeRun> adopt(TopicView copy, BrokerGroupCluster cluster) {
+        return new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups())
+                .toLocalCommand(copy, cluster.lowestFeatureLevel(), clock.millis())
+                .map(this::adopt)
+                .orElse(completedFuture(this));
     }
 
     /** If the command fails, the periodic synchronization repeats it. */
@@ -163,11 +205,10 @@ record TopicChangeRun(
 
     /** The topic keeps its reserve, because the limits count the stored one. */
     private static TopicView after(ConfigureTopic command, TopicView topic) {
-        TopicSettings settings = command.settings().withReserve(Optional.empty());
-        TopicView changed = topic.withSettings(settings, 0, settings.changedMillis(), command.timestampMillis());
-        var conflict = TopicLimits.compactionConflict(
-                topic.name(), topic.type(), changed.publishSettings(), changed.compaction());
-        return conflict.isPresent() ? topic : changed;
+        var copy = new ConfigureTopic(
+                command.timestampMillis(), command.name(), command.settings().withReserve(Optional.empty()), true);
+        TopicView changed = TopicSettingsMerge.apply(copy, topic, 0, command.timestampMillis());
+        return changed.settingsConflict().isPresent() ? topic : changed;
     }
 
     /** Completes when the command has been applied or has failed. */

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
@@ -61,6 +62,10 @@ final class TopicReportRpc {
             report.claims().forEach(claim -> response.addPlans(encode(name, claim)));
             broker.topics().topic(name).ifPresent(topic -> {
                 response.setTopic(AdminResponses.toProto(topic, nowMillis));
+                if (!topic.partialChanges().equals(TopicSettings.NONE)) {
+                    response.setPartialChanges(
+                            ByteString.copyFrom(topic.partialChanges().encode()));
+                }
                 response.addAllReaders(TopicProtoConverter.visibleReaders(
                         broker.state().consumerGroups().subscribers(topic.topicId()), call.caller()));
                 new UnreadKafkaRecords(broker, topic, call.caller())
@@ -88,11 +93,11 @@ final class TopicReportRpc {
                 unread.isEmpty() ? Optional.empty() : Optional.of(unread),
                 response.getTopic().getOtherHostQueuesMap(),
                 isUsed,
-                topic.map(TopicReportRpc::viewOf),
+                topic.map(info -> viewOf(info, response.getPartialChanges())),
                 TopicProtoConverter.toSubscribers(response.getReadersList()));
     }
 
-    private static TopicView viewOf(TopicInfo topic) {
+    private static TopicView viewOf(TopicInfo topic, ByteString partialChanges) {
         TopicSettings current = TopicProtoConverter.toSettings(topic);
         long limitBytes =
                 RetentionSizeLimit.ofRequested(topic.getRetentionBytes()).bytes();
@@ -107,6 +112,9 @@ final class TopicReportRpc {
                 .withCompaction(
                         current.compaction().startingAt(topic.getCompactsFromMillis(), topic.getDeletesFromMillis()))
                 .withImportEndIndex(topic.getImporting() ? TopicView.IMPORTING : 0);
+        if (!partialChanges.isEmpty()) {
+            settings = settings.withPartialChanges(TopicSettings.decode(partialChanges.asReadOnlyByteBuffer()));
+        }
         return TopicView.of(topic.getName(), topic.getTopicId(), settings);
     }
 

@@ -137,9 +137,7 @@ public interface Command {
         /** A step of a topic's import from RocketMQ, other than its messages. */
         IMPORT(50),
         /** Sets whether new history files are stored only in the backup's store. */
-        OFFLOADING(51),
-        /** Records the settings of the topics that only another broker group hosts. */
-        PEER_SETTINGS(52);
+        OFFLOADING(51);
 
         private static final Kind[] VALUES = values();
 

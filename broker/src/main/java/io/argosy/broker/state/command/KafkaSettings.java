@@ -47,6 +47,17 @@ public record KafkaSettings(Map<String, String> values, Set<String> removed, boo
         return merged.isEmpty() ? NONE : of(merged);
     }
 
+    /** Returns one change with the effect of this one and a later one. */
+    KafkaSettings followedBy(KafkaSettings later) {
+        boolean replacesAll = removesAll || later.removesAll;
+        Set<String> allRemoved = new HashSet<>();
+        if (!replacesAll) {
+            allRemoved.addAll(removed);
+            allRemoved.addAll(later.removed);
+        }
+        return new KafkaSettings(mergedWith(later).values, allRemoved, replacesAll);
+    }
+
     public int sizeBytes() {
         Stream<String> texts =
                 Stream.of(values.keySet(), values.values(), removed).flatMap(Collection::stream);

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.command;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.topic.TopicSetting;
 import java.io.ByteArrayOutputStream;
@@ -20,7 +21,7 @@ import java.util.stream.Collectors;
  * before all replicas support it: 3 to 6 need feature level 4, 7 to 9 need level 9, 13 needs level 19, 18 and 20 need
  * level 22, and 127 needs level 23.
  *
- * @param level the feature level that the table of settings gives the attribute; otherwise 0
+ * @param level the feature level below which the attribute is not sent to another broker group; otherwise 0
  */
 record TopicAttribute<T>(
         int tag, String name, int level, Function<T, byte[]> encoder, Function<ByteBuffer, T> decoder) {
@@ -80,6 +81,14 @@ record TopicAttribute<T>(
     static final TopicAttribute<PartitionMap> PARTITION_MAP =
             define(20, "partitionMap", 0, PartitionMap::encode, in -> PartitionMap.decode(ByteString.copyFrom(in)));
 
+    static final TopicAttribute<TopicSettings> PARTIAL_CHANGES = define(
+            125, "partialChanges", Feature.PARTIAL_CHANGES.level(), TopicSettings::encode, TopicSettings::decode);
+    static final TopicAttribute<Boolean> PARTIAL = define(
+            126,
+            "partial",
+            Feature.PARTIAL_CHANGES.level(),
+            partial -> number(1, partial ? 1 : 0),
+            in -> in.get() != 0);
     static final TopicAttribute<Long> IMPORT_END =
             define(127, "importEndIndex", 0, TopicAttribute::longs, ByteBuffer::getLong);
 

@@ -41,6 +41,8 @@ public final class TopicSettings {
             TopicAttribute.PINNED,
             TopicAttribute.QUEUE_LIST,
             TopicAttribute.PARTITION_MAP,
+            TopicAttribute.PARTIAL_CHANGES,
+            TopicAttribute.PARTIAL,
             TopicAttribute.IMPORT_END);
 
     /**
@@ -200,6 +202,38 @@ public final class TopicSettings {
 
     public Optional<PartitionMap> partitionMap() {
         return find(TopicAttribute.PARTITION_MAP);
+    }
+
+    /** Returns whether this change replaces only the settings that it names, also in other broker groups (ADR 152). */
+    public boolean isPartial() {
+        return find(TopicAttribute.PARTIAL).orElse(false);
+    }
+
+    /** Returns the sum of the partial changes and the time of the last, in the row of a topic; otherwise {@link #NONE}. */
+    public TopicSettings partialChanges() {
+        return find(TopicAttribute.PARTIAL_CHANGES).orElse(NONE);
+    }
+
+    public TopicSettings asPartial() {
+        return with(TopicAttribute.PARTIAL, Optional.of(true));
+    }
+
+    public TopicSettings withPartialChanges(TopicSettings changes) {
+        return withUnless(TopicAttribute.PARTIAL_CHANGES, changes, changes.equals(NONE));
+    }
+
+    /** Returns this change with the synchronized settings of a later one. Its reserve has no limits. */
+    public TopicSettings followedBy(TopicSettings later) {
+        var sum = new TopicSettings(later.attributes);
+        sum.attributes.keySet().removeAll(LOCAL);
+        attributes.forEach(sum.attributes::putIfAbsent);
+        KafkaSettings kafka =
+                publishSettings().kafka().followedBy(later.publishSettings().kafka());
+        TopicValues compaction =
+                compaction().values().mergedWith(later.compaction().values());
+        return sum.withUnless(TopicAttribute.KAFKA, kafka, kafka.equals(KafkaSettings.NONE))
+                .withCompaction(CompactionPolicy.of(compaction))
+                .withReserve(sum.reserve().map(reserve -> TopicReserve.withoutLimits(reserve.bytes())));
     }
 
     /** Returns whether these settings contain at most the retention and the full-log policy. */

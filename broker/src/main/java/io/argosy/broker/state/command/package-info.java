@@ -310,8 +310,7 @@
  * have a record in place of the user.
  *
  * <p>PEER_TOPICS ({@link io.argosy.broker.state.command.RecordPeerTopics}), from feature level 23 on, has the name of a broker group (text),
- * whether it hosts the topics (1), and their names (text each). PEER_SETTINGS ({@link io.argosy.broker.state.command.RecordPeerSettings}),
- * from the same level on, has the name of a broker group (text), and for each topic its name (text) and a CONFIGURE command or nothing (4 + n).
+ * whether it hosts the topics (1), and their names (text each).
  *
  * <p>DELETE_BEFORE, ADD_FILE, COMMIT_FILES, DROP_FILE, STORAGE_LIMIT and OFFLOADING are laid out in {@code io.argosy.broker.state.history}.
  * PRODUCER_TRANSACTION and BRANCH are laid out in {@code io.argosy.broker.state.transaction}.

@@ -6,7 +6,6 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CommandStringCodec;
 import io.argosy.broker.state.command.RecordPeerTopics;
 import io.argosy.broker.state.store.CommandApplier;
-import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
@@ -67,8 +66,14 @@ public final class PeerTopicTable implements CommandApplier {
     @Override
     public void writeChanges(StateStore.Batch batch) {
         for (RecordPeerTopics command : unwritten) {
+            byte[] host = CommandStringCodec.encode(command.brokerGroup());
             for (String topic : command.topics()) {
-                byte[] key = keyOf(PEER_TOPICS, command.brokerGroup(), topic);
+                byte[] name = CommandStringCodec.encode(topic);
+                byte[] key = PEER_TOPICS
+                        .newKey(host.length + name.length)
+                        .put(host)
+                        .put(name)
+                        .array();
                 if (command.hosted()) {
                     batch.put(PEER_TOPICS.family(), key, new byte[0]);
                 } else {
@@ -77,11 +82,5 @@ public final class PeerTopicTable implements CommandApplier {
             }
         }
         unwritten.clear();
-    }
-
-    static byte[] keyOf(KeyRange range, String brokerGroup, String topic) {
-        byte[] host = CommandStringCodec.encode(brokerGroup);
-        byte[] name = CommandStringCodec.encode(topic);
-        return range.newKey(host.length + name.length).put(host).put(name).array();
     }
 }

@@ -281,7 +281,9 @@ public enum Feature {
     /** The leases of share consumers, and of the messages that they reject. An older replica could not decode them. */
     SHARE_GROUPS(23, "Kafka share groups"),
     /** The OFFLOADING command, and the history files that are only in the backup's store. */
-    OFFLOADING(23, "offloading old messages to the backup's store");
+    OFFLOADING(23, "offloading old messages to the backup's store"),
+    /** A topic stores its partial changes, and a CONFIGURE command can be one. */
+    PARTIAL_CHANGES(23, "a change during an outage keeps the other settings of a topic's unavailable hosts");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

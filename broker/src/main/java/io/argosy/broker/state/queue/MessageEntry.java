@@ -140,7 +140,7 @@ public final class MessageEntry {
                     PRODUCER_TRANSACTION,
                     BRANCH,
                     STORE_MEMBERS -> List.of();
-            case OFFSET_COPY, PEER_TOPICS, PEER_SETTINGS, IMPORT -> List.of();
+            case OFFSET_COPY, PEER_TOPICS, IMPORT -> List.of();
             case CONFIGURE_BACKUP, BACKUP_PROGRESS, BACKUP_TIMELINE, RESTORED -> List.of();
         };
     }

@@ -9,6 +9,7 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicSettingsMerge;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
@@ -59,7 +60,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
         Stream<Map.Entry<String, Command>> ofTopics = topics.topicsToSync().stream()
                 .map(topic -> Map.entry(
                         "topic " + topic.name(),
-                        new ConfigureTopic(0, topic.name(), sharedSettings(topic, sharedLevel), true)));
+                        new ConfigureTopic(0, topic.name(), supportedAt(changesOf(topic), sharedLevel), true)));
         List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
                 .filter(entry -> entry.getKey().compareTo(after) > 0)
                 .limit(PAGE_SIZE)
@@ -78,11 +79,15 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                 : settings;
     }
 
-    private static TopicSettings sharedSettings(TopicView topic, int sharedLevel) {
-        TopicSettings settings = topic.clusterWideSettings();
-        if (sharedLevel < Feature.HISTORY_FILES.level() && topic.retainsForever()) {
+    private static TopicSettings changesOf(TopicView topic) {
+        return topic.changedMillis() == 0 ? topic.partialChanges().asPartial() : topic.clusterWideSettings();
+    }
+
+    private static TopicSettings supportedAt(TopicSettings settings, int sharedLevel) {
+        if (sharedLevel < Feature.HISTORY_FILES.level()
+                && settings.retention().equals(Optional.of(TopicLimits.RETENTION_FOREVER))) {
             // The longest finite retention stands in for forever, which wins the tie once both groups support it.
-            settings = settings.withRetention(TopicLimits.RETENTION_MAX);
+            return settings.withRetention(TopicLimits.RETENTION_MAX).supportedAt(sharedLevel);
         }
         return settings.supportedAt(sharedLevel);
     }
@@ -117,10 +122,10 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
 
     /** Returns the command that copies the settings of another broker group's topic; empty if they would change nothing. */
     public Optional<ConfigureTopic> toLocalCommand(TopicView theirs, int sharedLevel, long nowMillis) {
-        if (theirs.changedMillis() == 0 || sharedLevel < Feature.SETTINGS_SYNC.level()) {
+        if (theirs.lastChangeMillis() == 0 || sharedLevel < Feature.SETTINGS_SYNC.level()) {
             return Optional.empty();
         }
-        var copy = new ConfigureTopic(0, theirs.name(), sharedSettings(theirs, sharedLevel), true);
+        var copy = new ConfigureTopic(0, theirs.name(), supportedAt(changesOf(theirs), sharedLevel), true);
         return toLocalCommand(ConfigureTopic.decode(copy.encode()), sharedLevel, nowMillis);
     }
 
@@ -129,7 +134,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
         // group, which may have been offline while the period elapsed in the other broker groups.
         TopicSettings settings = theirs.settings().withRetentionGracePeriod(RetentionGracePeriod.forAnHour(nowMillis));
         return topics.topic(theirs.name())
-                .filter(own -> theirs.settings().isNewerThan(own.clusterWideSettings()))
+                .filter(own -> TopicSettingsMerge.isNewer(theirs.settings(), own))
                 .map(own ->
                         new ConfigureTopic(nowMillis, theirs.name(), withUnshared(settings, own, sharedLevel), true));
     }

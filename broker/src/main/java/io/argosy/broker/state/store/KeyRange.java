@@ -44,7 +44,6 @@ public enum KeyRange {
     NEW_CLUSTER(Family.META, key("new-cluster"), 22, "FeatureLevel"),
     OFFSET_COPIES(Family.META, prefix("offset-copy:"), 23, "OffsetCopyRows"),
     PART_FENCES(Family.META, key("part-fences"), 22, "PartTable"),
-    PEER_SETTINGS(Family.META, prefix("peer-settings:"), 23, "PeerSettingsTable"),
     PEER_TOPICS(Family.META, prefix("peer-topic:"), 23, "PeerTopicTable"),
     RECALLS(Family.META, prefix("recall:"), 23, "RecallTable"),
     DEDUP_LOW_WATERMARK(Family.META, key("recent-ids-floor"), 1, "PublishApplier"),

@@ -10,8 +10,6 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
-import io.argosy.broker.state.command.KafkaSettings;
-import io.argosy.broker.state.command.PublishSettings;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.RetentionSizeLimit;
@@ -286,7 +284,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     /** Returns the topics whose settings are shared with other broker groups, sorted by name. Scans all topics. */
     public List<TopicView> topicsToSync() {
         return byName.values().stream()
-                .filter(topic -> topic.changedMillis() != 0)
+                .filter(topic -> topic.lastChangeMillis() != 0)
                 .sorted(Comparator.comparing(TopicView::name))
                 .toList();
     }
@@ -512,7 +510,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 compaction,
                 newQueueList(),
                 settings.partitionMap(),
-                /* importEndIndex= */ 0);
+                /* importEndIndex= */ 0,
+                TopicSettings.NONE);
     }
 
     TopicCommandOutcome extendTopicToBrokerGroup(
@@ -531,8 +530,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (existing != null) {
             return new TopicCommandOutcome.Exists(existing);
         }
-        Optional<TopicCommandOutcome> rejection =
-                rejectionOf(topic.name(), topic.type(), topic.publishSettings(), topic.compaction(), reserve);
+        Optional<TopicCommandOutcome> rejection = rejectionOf(topic, reserve);
         if (rejection.isPresent()) {
             return rejection.get();
         }
@@ -548,18 +546,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return new TopicCommandOutcome.Created(topic);
     }
 
-    private Optional<TopicCommandOutcome> rejectionOf(
-            String name,
-            TopicType type,
-            PublishSettings publishSettings,
-            CompactionPolicy compaction,
-            Optional<TopicReserve> reserve) {
-        if (publishSettings.kafka().sizeBytes() > KafkaSettings.BYTES_MAX) {
-            return Optional.of(new TopicCommandOutcome.Conflict(KafkaSettings.TOO_LARGE));
-        }
-        return TopicLimits.compactionConflict(name, type, publishSettings, compaction)
+    private Optional<TopicCommandOutcome> rejectionOf(TopicView topic, Optional<TopicReserve> reserve) {
+        return topic.settingsConflict()
                 .<TopicCommandOutcome>map(TopicCommandOutcome.Conflict::new)
-                .or(() -> reserve.flatMap(wanted -> validateReserveBytes(name, wanted)));
+                .or(() -> reserve.flatMap(wanted -> validateReserveBytes(topic.name(), wanted)));
     }
 
     private void addCreatedTopic(TopicView topic) {
@@ -590,32 +580,19 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         TopicSettings settings = command.settings();
-        if (command.copiedFromOtherBrokerGroup() && !settings.isNewerThan(before.clusterWideSettings())) {
+        if (command.copiedFromOtherBrokerGroup() && !TopicSettingsMerge.isNewer(settings, before)) {
             return new TopicCommandOutcome.Altered(before);
         }
-        TopicType type = settings.type().orElse(before.type());
-        PublishSettings publishSettings = before.publishSettings().mergedWith(settings.publishSettings());
-        CompactionPolicy compaction = before.compaction()
-                .mergedWith(
-                        settings.compaction(), settings.retentionGracePeriod().untilMillis());
-        Optional<TopicCommandOutcome> rejection = rejectionOf(
-                        before.name(), type, publishSettings, compaction, settings.reserve())
+        TopicView after = TopicSettingsMerge.apply(command, before, queueCount, entryTimeMillis);
+        Optional<TopicCommandOutcome> rejection = rejectionOf(after, settings.reserve())
                 .or(() -> PartTable.conflictOf(before, settings).map(TopicCommandOutcome.Conflict::new));
         if (rejection.isPresent()) {
             return rejection.get();
-        }
-        long changedMillis = before.changedMillis();
-        if (command.copiedFromOtherBrokerGroup()) {
-            changedMillis = settings.changedMillis();
-        } else if (settings.hasClusterWideSettings()) {
-            changedMillis =
-                    SettingsTimestamp.afterOperatorChange(changedMillis, settings.changedMillis(), entryTimeMillis);
         }
         int more = Math.max(0, queueCount - before.queueCount());
         if (!tryFreeQueueCapacity(more)) {
             return new TopicCommandOutcome.TooManyQueues();
         }
-        TopicView after = before.withSettings(settings, queueCount, changedMillis, entryTimeMillis);
         if (more > 0) {
             totalQueueCount += more;
             // Let components such as the queue index prepare for the new queues before readers see them.

@@ -3,6 +3,7 @@ package io.argosy.broker.state.topic;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.KafkaSettings;
 import io.argosy.broker.state.command.PublishSettings;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.RetentionSizeLimit;
@@ -37,6 +38,7 @@ import java.util.function.Predicate;
  * @param pinned whether clients identify the queues only by number. Without a map, the topic must stay on this broker group alone
  * @param importEndIndex the log index at which the topic's import from RocketMQ has ended, {@link #IMPORTING} until then, or 0 if the
  *     topic was not imported. Earlier entries can have messages that are older than the entry
+ * @param partialChanges the changes that the settings include although they have no modification time; see {@link TopicSettingsMerge}
  */
 public record TopicView(
         String name,
@@ -57,9 +59,16 @@ public record TopicView(
         CompactionPolicy compaction,
         StoredQueueList queueList,
         Optional<PartitionMap> partitionMap,
-        long importEndIndex) {
+        long importEndIndex,
+        TopicSettings partialChanges) {
 
     public static final long IMPORTING = Long.MAX_VALUE;
+
+    public TopicView {
+        if (changedMillis != 0) {
+            partialChanges = TopicSettings.NONE;
+        }
+    }
 
     /** Returns the topic that has these settings, and the defaults of all others. They must include the retention. */
     public static TopicView of(String name, int topicId, TopicSettings settings) {
@@ -82,7 +91,8 @@ public record TopicView(
                 settings.compaction(),
                 settings.queueList().orElse(StoredQueueList.NONE),
                 settings.partitionMap(),
-                settings.importEndIndex());
+                settings.importEndIndex(),
+                settings.partialChanges());
     }
 
     /** Returns the settings from which {@link #of} makes this topic. */
@@ -185,7 +195,8 @@ public record TopicView(
                 .withCompaction(compaction)
                 .withQueueList(unless(queueList, StoredQueueList.NONE))
                 .withPartitionMap(partitionMap)
-                .withImportEndIndex(importEndIndex);
+                .withImportEndIndex(importEndIndex)
+                .withPartialChanges(partialChanges);
     }
 
     private static <T> Optional<T> unless(T value, T byDefault) {
@@ -217,7 +228,27 @@ public record TopicView(
                         change.compaction(), change.retentionGracePeriod().untilMillis()),
                 queueListAfter(change),
                 change.partitionMap().or(() -> partitionMap),
-                importEndIndex);
+                importEndIndex,
+                partialChanges);
+    }
+
+    TopicView withPartialChanges(TopicSettings changes) {
+        return of(name, topicId, settings().withPartialChanges(changes));
+    }
+
+    /** Returns the time of the last change of the synchronized settings, including a partial one; 0 if there was none. */
+    public long lastChangeMillis() {
+        return Math.max(changedMillis, partialChanges.changedMillis());
+    }
+
+    /** Returns why the topic cannot have these settings together. */
+    public Optional<String> settingsConflict() {
+        int kafkaBytes = Math.max(
+                publishSettings.kafka().sizeBytes(),
+                partialChanges.publishSettings().kafka().sizeBytes());
+        return kafkaBytes > KafkaSettings.BYTES_MAX
+                ? Optional.of(KafkaSettings.TOO_LARGE)
+                : TopicLimits.compactionConflict(name, type, publishSettings, compaction);
     }
 
     /** Returns whether the topic is being copied from RocketMQ. It is then closed to clients, and keeps all its messages. */

@@ -8,6 +8,7 @@ import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.StoredQueueList;
 import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
@@ -78,7 +79,8 @@ abstract class SpaceFixture {
                     compaction,
                     StoredQueueList.NONE,
                     Optional.empty(),
-                    /* importEndIndex= */ 0);
+                    /* importEndIndex= */ 0,
+                    TopicSettings.NONE);
         }
 
         TopicBacklog backlog() {

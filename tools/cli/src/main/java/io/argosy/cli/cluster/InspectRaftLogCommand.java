@@ -29,7 +29,6 @@ import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.RecordBackupProgress;
-import io.argosy.broker.state.command.RecordPeerSettings;
 import io.argosy.broker.state.command.RecordPeerTopics;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
@@ -409,12 +408,6 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     RecordPeerTopics change = RecordPeerTopics.decode(payload);
                     yield "broker group " + change.brokerGroup() + (change.hosted() ? " hosts " : " no longer hosts ")
                             + TextFormatting.formatCount(change.topics().size(), "immovable topic");
-                }
-                case PEER_SETTINGS -> {
-                    RecordPeerSettings change = RecordPeerSettings.decode(payload);
-                    yield "broker group " + change.brokerGroup() + " has other settings for "
-                            + TextFormatting.formatCount(
-                                    change.settingsByTopic().size(), "topic");
                 }
                 case STORAGE_LIMIT -> {
                     long limitBytes = SetStorageLimit.decode(payload).limitBytes();
