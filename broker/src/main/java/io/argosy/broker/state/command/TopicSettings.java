@@ -11,9 +11,9 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +72,7 @@ public final class TopicSettings {
             .thenComparing(settings -> settings.compaction().withoutDefaults().encode(), Arrays::compare);
 
     /** Filled before an instance is shared, and never changed afterwards. */
-    private final SortedMap<TopicAttribute<?>, Object> attributes =
+    private final NavigableMap<TopicAttribute<?>, Object> attributes =
             new TreeMap<>(Comparator.comparingInt(TopicAttribute::tag));
 
     private TopicSettings(Map<TopicAttribute<?>, Object> attributes) {
