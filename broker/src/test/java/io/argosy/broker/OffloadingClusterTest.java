@@ -128,7 +128,7 @@ final class OffloadingClusterTest {
             assertThatThrownBy(() -> group.clients().readWithRemoting())
                     .hasMessageContaining("topic ledger, queue 0, offsets 0 to");
             assertThat(group.status().getMissing()).contains("is missing", "topic ledger, queue 0, offsets 0 to");
-            assertThat(group.change(Action.RESET).getMessage()).contains("lacks 1 offloaded files");
+            assertThat(group.change(Action.RESET).getMessage()).contains("lacks 1 offloaded file");
 
             var truncation = TruncateTopicRequest.newBuilder().setName(TOPIC).setTopicId(group.topicId());
             group.leader()

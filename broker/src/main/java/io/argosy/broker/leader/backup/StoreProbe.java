@@ -100,7 +100,8 @@ public final class StoreProbe {
             if (unlisted.isEmpty()) {
                 return Optional.empty();
             }
-            String lack = "it lacks " + unlisted.size() + " offloaded files";
+            String lack =
+                    "it lacks " + unlisted.size() + (unlisted.size() == 1 ? " offloaded file" : " offloaded files");
             Optional<HistoryFileName> needed =
                     unlisted.stream().filter(objects::hasRetainedMessages).findFirst();
             if (needed.isEmpty()) {

@@ -566,7 +566,7 @@ final class OffloadedBackupTest {
         assertThat(missingFiles()).isEmpty();
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(readableUntilMillis()).as("no other cluster deletes").isZero();
-        assertThat(requestReset()).contains("lacks 1 offloaded files").doesNotContain("truncate");
+        assertThat(requestReset()).contains("lacks 1 offloaded file").doesNotContain("truncate");
 
         store.overwrite(key, object);
         assertThat(requestReset()).isEmpty();
