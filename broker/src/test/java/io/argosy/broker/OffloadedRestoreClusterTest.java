@@ -237,13 +237,15 @@ final class OffloadedRestoreClusterTest {
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
             LogSpaceGate gate = copy.broker.leader().retention().gate();
-            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(() -> {
-                var _ = producer.sendAsync(Message.of(TOPIC, new byte[(int) DISK_BYTES / 128]));
-                return gate.rejectionReason().isPresent();
+            // Sends are also rejected briefly while retention is behind, so the disk is not full at the first
+            // rejection.
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).untilAsserted(() -> {
+                Optional<String> reason = gate.rejectionReason();
+                if (reason.isEmpty()) {
+                    var _ = producer.sendAsync(Message.of(TOPIC, new byte[(int) DISK_BYTES / 128]));
+                }
+                assertThat(reason.orElse("")).contains("argosy backup enable");
             });
-            await().atMost(TIMEOUT)
-                    .untilAsserted(
-                            () -> assertThat(gate.rejectionReason().orElse("")).contains("argosy backup enable"));
 
             copy.change(Action.ENABLE);
             await().atMost(TIMEOUT).until(() -> gate.rejectionReason().isEmpty());
