@@ -234,15 +234,26 @@ final class RealMigrationTest {
         await().atMost(MigrationTool.WAIT).until(() -> program.lines(event).size() > count + 50);
     }
 
-    /** The commit at a consumer's shutdown is not acknowledged, and can be lost. */
+    /**
+     * A killed RocketMQ broker loses its latest offsets, so the consumer must first read those messages again. The commit at its shutdown
+     * is not acknowledged, and can be lost too.
+     */
     private static void stopOnceCommitted(RealRocketMq rocketMq, ClientProgram consumer)
             throws IOException, InterruptedException {
+        awaitCommitOfReceived(rocketMq, consumer);
         consumer.pause();
+        awaitCommitOfReceived(rocketMq, consumer);
+        consumer.stop();
+    }
+
+    private static void awaitCommitOfReceived(RealRocketMq rocketMq, ClientProgram consumer) throws IOException {
         Map<String, Long> ends = Seen.in(consumer, "received").stream()
                 .collect(Collectors.toMap(Seen::queue, message -> message.offset + 1, Math::max));
-        await().atMost(MigrationTool.WAIT)
-                .untilAsserted(() -> assertThat(committedOffsets(rocketMq)).containsAllEntriesOf(ends));
-        consumer.stop();
+        await().atMost(MigrationTool.WAIT).untilAsserted(() -> {
+            Map<String, Long> committed = committedOffsets(rocketMq);
+            ends.forEach((queue, end) ->
+                    assertThat(committed.getOrDefault(queue, 0L)).as(queue).isGreaterThanOrEqualTo(end));
+        });
     }
 
     private static Map<String, Long> committedOffsets(RealRocketMq rocketMq) {
