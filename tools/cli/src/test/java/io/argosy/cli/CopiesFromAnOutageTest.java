@@ -9,6 +9,8 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.BrokerInternals;
 import io.argosy.embedded.topology.Topology;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,6 +23,8 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
 
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
 
+    private static final List<String> SHORTENED = List.of("spread", "copied");
+
     @Override
     Topology withSettings(Topology topology) {
         return topology.withGroupSetting("g2", "topic.retention", "30d");
@@ -32,6 +36,11 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         createTopic("steps --broker-group g2 --retention forever --type fifo");
         createTopic("plain --broker-group g2");
         createTopic("twice --broker-group g2");
+        createTopic("declared --broker-group g2");
+        for (String topic : SHORTENED) {
+            createTopic(topic + " --broker-group g1 --queues 1");
+        }
+        createTopic("halved --broker-group g1");
         var first = BrokerInternals.brokerGroupsOf(requireNonNull(brokers.get("g1")));
         var state = BrokerInternals.stateOf(requireNonNull(brokers.get("g1")));
         awaitCommand().until(() -> state.peerTopics().topicsOf("g2").contains("steps"));
@@ -62,6 +71,13 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
                 .untilAsserted(
                         () -> run("topic delete reused --broker-group g1 --yes").assertSucceeded());
         changeTwoCopiesInTurn();
+        createTopic("declared --broker-group g1");
+        for (String topic : SHORTENED) {
+            runOk("g1", "topic alter " + topic + " --retention 1h --ttl 1h --yes");
+        }
+        createTopic("halved --broker-group g3");
+        runOk("g1", "topic alter halved --ttl 1h");
+        runOk("g1", "topic delete halved --broker-group g3 --yes");
         start(2);
         awaitAllLeaders();
     }
@@ -107,6 +123,35 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
     void changeOfOneCopyKeepsTheEarlierChangeOfAnother() {
         awaitSettings("turns", "g1", -1);
         awaitSettings("turns", "g3", -1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"spread, spread", "copied, create"})
+    void newCopyGetsAPendingRetentionWithItsGracePeriod(String topic, String command) throws IOException {
+        runOk("g1", "topic " + command + " " + topic + " --broker-group g3");
+
+        for (String group : List.of("g3", "g1")) {
+            awaitSettings(topic, group, HOUR_MILLIS);
+            assertThat(describe(topic, group).path("oldRetentionMillis").asLong())
+                    .isEqualTo(Duration.ofDays(3).toMillis());
+        }
+    }
+
+    @Test
+    void fileSetsARetentionThatOnlyOneCopyHas() throws IOException {
+        Path file =
+                Files.writeString(directory.resolve("topics.yaml"), "{topics: {declared: {retention: 3d, ttl: 1h}}}");
+
+        awaitCommand().untilAsserted(() -> runOk("g1", "apply --yes --file " + file));
+
+        awaitSettings("declared", "g2", Duration.ofDays(3).toMillis());
+    }
+
+    @Test
+    void deletedCopyBelongsToTheTopicThatHasTheSameChange() {
+        assertFails(CliExitCodes.REJECTED, "topic undelete halved --replace", "--replace would delete it again");
+
+        runOk("g1", "topic undelete halved --broker-group g3");
     }
 
     @Test

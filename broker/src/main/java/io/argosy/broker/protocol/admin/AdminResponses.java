@@ -128,6 +128,7 @@ public final class AdminResponses {
                 .setTopicId(topic.topicId())
                 .setQueueCount(topic.queueCount())
                 .setChangedMillis(topic.changedMillis())
+                .setPartialChangeMillis(topic.partialChanges().changedMillis())
                 .setPinned(topic.pinned())
                 .setImporting(topic.isImporting())
                 .putAllKafkaSettings(topic.publishSettings().kafka().values())

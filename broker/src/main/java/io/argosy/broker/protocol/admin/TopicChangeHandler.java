@@ -138,10 +138,11 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
         List<Subscriber> readers = TopicProtoConverter.toSubscribers(request.getReadersList());
         run(call).decide(new TopicRequestDecoder(broker).decode(request), plan -> {
             long now = clock.millis();
+            // An older tool subtracts 1 even from the time 0.
             long changedMillis = request.getLike().getChangedMillis();
             TopicSettings settings = withReserveLimits(name, plan.settings())
                     .withCompaction(plan.settings().compaction().startingAt(0, cleanupGraceEnd(request, now)))
-                    .withChangeTime(changedMillis == 0 ? 0 : call.settingsChangeMillis(changedMillis, now));
+                    .withChangeTime(changedMillis <= 0 ? 0 : call.settingsChangeMillis(changedMillis, now));
             extend(new ExtendTopicToBrokerGroup(now, name, settings, readers), plan, call);
         });
     }

@@ -163,10 +163,13 @@ record TopicChangeRun(
     private static List<TopicView> copiesToAdopt(HostSettings hosts, AlterTopicRequest request) {
         // Another host can already have this change, from the same tool.
         long beforeMillis = request.getChangedMillis() == 0 ? Long.MAX_VALUE : request.getChangedMillis();
-        Optional<TopicView> newest = hosts.copies().stream()
-                .filter(copy -> copy.changedMillis() != 0 && copy.changedMillis() < beforeMillis)
+        List<TopicView> earlier = hosts.copies().stream()
+                .filter(copy -> copy.lastChangeMillis() < beforeMillis)
+                .toList();
+        Optional<TopicView> newest = earlier.stream()
+                .filter(copy -> copy.changedMillis() != 0)
                 .max(Comparator.comparingLong(TopicView::changedMillis));
-        Stream<TopicView> withoutChangeTime = hosts.copies().stream().filter(copy -> copy.changedMillis() == 0);
+        Stream<TopicView> withoutChangeTime = earlier.stream().filter(copy -> copy.changedMillis() == 0);
         return Stream.concat(newest.stream(), withoutChangeTime)
                 .sorted(Comparator.comparingLong(TopicView::lastChangeMillis))
                 .toList();

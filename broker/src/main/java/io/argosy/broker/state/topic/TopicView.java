@@ -171,10 +171,10 @@ public record TopicView(
                 .withPublishSettings(publishSettings.withoutDefaults())
                 .withSizeLimit(Optional.of(sizeLimit))
                 .withCompaction(compaction);
-        if (nowMillis >= retentionGracePeriod.untilMillis() || changedMillis == 0) {
+        if (nowMillis >= retentionGracePeriod.untilMillis() || lastChangeMillis() == 0) {
             return settings;
         }
-        return settings.withRetention(retentionGracePeriod.retention()).withChangeTime(changedMillis - 1);
+        return settings.withRetention(retentionGracePeriod.retention()).withChangeTime(Math.max(0, changedMillis - 1));
     }
 
     /** Returns the non-default settings, for the stored row. The row has the retention and the queue count elsewhere. */

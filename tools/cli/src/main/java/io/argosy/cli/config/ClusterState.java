@@ -20,6 +20,7 @@ import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
+import io.argosy.wire.topic.TopicSetting;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -72,6 +73,17 @@ final class ClusterState {
                             .count()
                     > 1;
             return differs ? Optional.empty() : Optional.of(settings().getType());
+        }
+
+        /** Returns empty if the copies differ in the setting, and none has the change time with which it would replace the others. */
+        Optional<Long> commonValue(TopicSetting setting) {
+            TopicInfo newest = settings();
+            long value = setting.type().normalize(setting.valueIn(newest));
+            boolean differs = newest.getChangedMillis() == 0
+                    && byBrokerGroup.values().stream()
+                            .map(copy -> DEFAULTS.toBuilder().mergeFrom(copy).build())
+                            .anyMatch(copy -> setting.type().normalize(setting.valueIn(copy)) != value);
+            return differs ? Optional.empty() : Optional.of(value);
         }
 
         /** Returns empty if the topic does not exist, or if its copies differ in their priority levels. */

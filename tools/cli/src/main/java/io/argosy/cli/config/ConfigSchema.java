@@ -358,7 +358,7 @@ final class ConfigSchema {
                 setting.key(),
                 type,
                 topic -> topic.exists() || !setting.hasConfigurableDefault()
-                        ? Optional.of(setting.type().normalize(setting.valueIn(topic.settings())))
+                        ? topic.commonValue(setting)
                         : Optional.empty(),
                 (request, value) -> TopicValues.NONE.with(setting, value).writeTo(request),
                 setting.level());

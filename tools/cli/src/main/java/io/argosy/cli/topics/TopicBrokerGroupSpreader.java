@@ -160,7 +160,7 @@ public final class TopicBrokerGroupSpreader {
         var initial = like.toBuilder();
         var reduction =
                 AlterTopicRequest.newBuilder().setName(like.getName()).setChangedMillis(like.getChangedMillis());
-        long earlierMillis = like.getChangedMillis() - 1;
+        long earlierMillis = Math.max(0, like.getChangedMillis() - 1);
         if (like.getOldRetentionUntilMillis() != 0) {
             initial.setRetentionMillis(like.getOldRetentionMillis()).setChangedMillis(earlierMillis);
             reduction.setRetentionMillis(like.getRetentionMillis());

@@ -11,6 +11,7 @@ import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.DeletedResource.Kind;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.client.internal.admin.TopicParts;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
@@ -178,7 +179,7 @@ public record UndoDeletion(
                 BrokerGroupAdmin.messageCount(topic),
                 topic.getCanComeBack(),
                 topic.getTopic().getTopicId(),
-                topic.getTopic().getChangedMillis(),
+                SettingsRequestBuilder.lastChangeMillis(topic.getTopic()),
                 topic.getTopic().getType() == TopicType.TOPIC_TYPE_FIFO,
                 topic.getTopic().getPartitionMap().getTopicUuid());
     }

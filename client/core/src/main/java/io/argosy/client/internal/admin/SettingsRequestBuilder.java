@@ -31,7 +31,15 @@ public final class SettingsRequestBuilder {
      * @param places the topic's description from each broker group that hosts it; must not be empty
      */
     public static TopicInfo newestSettingsOf(Collection<TopicInfo> places) {
-        return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));
+        return Collections.max(
+                places,
+                Comparator.comparingLong(TopicInfo::getChangedMillis)
+                        .thenComparingLong(TopicInfo::getPartialChangeMillis));
+    }
+
+    /** Returns the time of the last change of a topic's settings, including a partial one (ADR 152); 0 if there was none. */
+    public static long lastChangeMillis(TopicInfo topic) {
+        return Math.max(topic.getChangedMillis(), topic.getPartialChangeMillis());
     }
 
     /**
@@ -42,6 +50,17 @@ public final class SettingsRequestBuilder {
     public static AlterTopicRequest.Builder alterTopicRequest(
             AlterTopicRequest change, TopicInfo here, Collection<TopicInfo> all, long nowMillis) {
         TopicInfo newest = newestSettingsOf(all);
+        long lastMillis = all.stream()
+                .mapToLong(SettingsRequestBuilder::lastChangeMillis)
+                .max()
+                .orElseThrow();
+        long changeMillis = Math.max(nowMillis, lastMillis + 1);
+        if (here.getPartialChangeMillis() > newest.getChangedMillis()) {
+            // This host merges its partial changes with the others' settings itself. If it has the latest, its result
+            // must win.
+            return change.toBuilder()
+                    .setChangedMillis(lastChangeMillis(here) == lastMillis ? changeMillis + 1 : changeMillis);
+        }
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
         if (here.getChangedMillis() < newest.getChangedMillis()) {
             if ((change.getAtOnce() && hasGracePeriod(newest)) || wouldCompactSeparateCopy(here, newest)) {
@@ -70,7 +89,7 @@ public final class SettingsRequestBuilder {
                         .writeTo(request);
             }
         }
-        return request.mergeFrom(change).setChangedMillis(Math.max(nowMillis, newest.getChangedMillis() + 1));
+        return request.mergeFrom(change).setChangedMillis(changeMillis);
     }
 
     private static boolean wouldCompactSeparateCopy(TopicInfo here, TopicInfo newest) {

@@ -39,6 +39,25 @@ final class SettingsRequestBuilderTest {
     }
 
     @Test
+    void hostWithPartialChangesGetsNoSettingsOfAReturningHostAndWins() {
+        var copy = TopicInfo.newBuilder()
+                .setRetentionMillis(90)
+                .setPartialChangeMillis(200)
+                .build();
+        var returning =
+                TopicInfo.newBuilder().setRetentionMillis(7).setChangedMillis(1).build();
+        var change = AlterTopicRequest.newBuilder().setTtlMillis(1000).build();
+        List<TopicInfo> all = List.of(copy, returning);
+
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, returning, all, LAGGING_CLOCK_MILLIS)
+                        .build())
+                .isEqualTo(change.toBuilder().setChangedMillis(201).build());
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, copy, all, LAGGING_CLOCK_MILLIS)
+                        .build())
+                .isEqualTo(change.toBuilder().setChangedMillis(202).build());
+    }
+
+    @Test
     void outdatedBrokerGroupLosesAReserveThatWasRemoved() {
         var old = TopicInfo.newBuilder()
                 .setReserveBytes(1 << 20)
