@@ -82,7 +82,7 @@ public final class BackupOffloadStore implements OffloadStore {
         if (archiver.uploadObstacle().isEmpty() || !FileGrouping.offloadsNewFiles(dependencies.state())) {
             return Optional.empty();
         }
-        return Optional.of("the backup makes no progress, and 'argosy backup status' shows why");
+        return Optional.of("the backup makes no progress");
     }
 
     /** Returns the time from which another cluster may delete the objects of offloaded files; 0 if none can. */

@@ -67,7 +67,7 @@ public final class OffloadingIssues {
                 group,
                 "another cluster owns the objects of offloaded messages of broker group " + group
                         + ", and may delete them from " + until + ".",
-                "To keep these messages, run 'argosy backup offload off' well before then, or back this cluster up to a store of its own.",
+                "On a copy that must keep these messages, run 'argosy backup offload off' well before then, or back it up to a store of its own. After a take-over, read them from the new cluster.",
                 JsonDocuments.newObject().put("until", until.toString()));
     }
 
