@@ -64,15 +64,15 @@ final class BackupWiring implements AutoCloseable {
                 new ThreadPoolExecutor.DiscardPolicy());
         threads.allowCoreThreadTimeOut(true);
         environment = new BackupEnvironment(
-                        backup,
-                        this::open,
-                        machine::snapshot,
-                        dataDir.resolve("backup-checkpoints"),
-                        threads,
-                        () -> LockSupport.parkNanos(UPLOAD_PAUSE_NANOS),
-                        recoveryEpoch,
-                        UUID::randomUUID)
-                .withOrigin(backup.originUrl().map(url -> () -> origin.open(url)));
+                backup,
+                this::open,
+                backup.originUrl().map(url -> () -> origin.open(url)),
+                machine::snapshot,
+                dataDir.resolve("backup-checkpoints"),
+                threads,
+                () -> LockSupport.parkNanos(UPLOAD_PAUSE_NANOS),
+                recoveryEpoch,
+                UUID::randomUUID);
         Archiver.deleteStaleSnapshots(environment);
     }
 

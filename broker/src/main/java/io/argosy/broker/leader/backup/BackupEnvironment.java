@@ -47,6 +47,7 @@ public record BackupEnvironment(
     public BackupEnvironment(
             BackupConfig config,
             ArchiveOpener archive,
+            Optional<ArchiveOpener> origin,
             Snapshotter snapshots,
             Path checkpointDirectory,
             Executor ioExecutor,
@@ -56,34 +57,6 @@ public record BackupEnvironment(
         this(
                 new AtomicReference<>(config),
                 archive,
-                Optional.empty(),
-                snapshots,
-                checkpointDirectory,
-                ioExecutor,
-                yieldCpu,
-                recoveryEpoch,
-                ids,
-                CheckpointSchedule.LOG_BYTES_DEFAULT);
-    }
-
-    public BackupEnvironment withOrigin(Optional<ArchiveOpener> other) {
-        return new BackupEnvironment(
-                settings,
-                archive,
-                other,
-                snapshots,
-                checkpointDirectory,
-                ioExecutor,
-                yieldCpu,
-                recoveryEpoch,
-                ids,
-                checkpointLogBytes);
-    }
-
-    public BackupEnvironment withCheckpointLogBytes(long bytes) {
-        return new BackupEnvironment(
-                settings,
-                archive,
                 origin,
                 snapshots,
                 checkpointDirectory,
@@ -91,7 +64,7 @@ public record BackupEnvironment(
                 yieldCpu,
                 recoveryEpoch,
                 ids,
-                bytes);
+                CheckpointSchedule.LOG_BYTES_DEFAULT);
     }
 
     public BackupConfig config() {

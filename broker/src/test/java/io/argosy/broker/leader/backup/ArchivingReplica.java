@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** The leader of a one-replica broker group with only its archiver, on virtual time and on the test's thread. */
 final class ArchivingReplica implements ScheduledTaskThread {
@@ -98,28 +99,26 @@ final class ArchivingReplica implements ScheduledTaskThread {
         BackupFence fence = new BackupFence("g1", () -> state.backup().current().mode());
         proposer = new CommandProposer(raft, state.machine()::result, fence);
         BackupEnvironment environment = new BackupEnvironment(
-                        config,
-                        () -> new Archive(store, keys, "g1"),
-                        target -> {
-                            long index = raft.status().appliedIndex();
-                            Files.writeString(
-                                    Files.createDirectory(target).resolve("state"),
-                                    snapshotsAreIdentical
-                                            ? "state"
-                                            : "state at " + index + " ".repeat(snapshotPaddingBytes));
-                            return index;
-                        },
-                        directory,
-                        task -> {
-                            if (!ioStalled) {
-                                execute(task);
-                            }
-                        },
-                        () -> uploadPauseCount++,
-                        () -> recoveryEpoch,
-                        UUID::randomUUID)
-                .withCheckpointLogBytes(CHECKPOINT_LOG_BYTES)
-                .withOrigin(config.originUrl().map(url -> () -> new Archive(origin, keys, "g1")));
+                new AtomicReference<>(config),
+                () -> new Archive(store, keys, "g1"),
+                config.originUrl().map(url -> () -> new Archive(origin, keys, "g1")),
+                target -> {
+                    long index = raft.status().appliedIndex();
+                    Files.writeString(
+                            Files.createDirectory(target).resolve("state"),
+                            snapshotsAreIdentical ? "state" : "state at " + index + " ".repeat(snapshotPaddingBytes));
+                    return index;
+                },
+                directory,
+                task -> {
+                    if (!ioStalled) {
+                        execute(task);
+                    }
+                },
+                () -> uploadPauseCount++,
+                () -> recoveryEpoch,
+                UUID::randomUUID,
+                CHECKPOINT_LOG_BYTES);
         LeadershipView leading = new LeadershipView() {
             @Override
             public View view() {

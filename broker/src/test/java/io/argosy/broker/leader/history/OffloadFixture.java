@@ -71,6 +71,7 @@ public final class OffloadFixture implements ScheduledTaskThread {
         var environment = new BackupEnvironment(
                 BackupConfig.toDirectory(Path.of("/unused"), Duration.ofSeconds(1), Duration.ofHours(1)),
                 this::archive,
+                Optional.empty(),
                 directory -> 0,
                 Path.of("/unused"),
                 task -> time.schedule(DOWNLOAD_TIME.toNanos(), task),

@@ -95,6 +95,7 @@ final class SimulatedBackup implements AutoCloseable {
         BackupEnvironment environment = new BackupEnvironment(
                 CONFIG,
                 () -> archive,
+                Optional.empty(),
                 target -> {
                     long index = process.log().appliedIndex();
                     Files.writeString(Files.createDirectory(target).resolve("state"), "state at " + index);

@@ -101,6 +101,7 @@ final class Primary implements ScheduledTaskThread {
                         0,
                         BackupConfig.S3.DEFAULT),
                 () -> store.openForPrimary(site.network, history, this::onBackupSealDetected),
+                Optional.empty(),
                 state.machine()::snapshot,
                 simulation.directory,
                 task -> schedule(simulation.random.nextInt(simulation.oneIn(20) ? 400 : 10), task),
