@@ -11,13 +11,16 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /**
- * Chooses the files that the {@link HistoryCache} reads ahead. A reader's window begins with one file, and doubles while the reader
+ * Chooses the files that the {@link HistoryCache} reads ahead. A reader's window begins with one file, and grows while the reader
  * reaches its files soon after their arrival. A fast replay thereby hides the latency of the store, and a short or slow one downloads
  * little in vain. Readers are anonymous, so each file records the window in which it was requested. Thread-safe.
  */
 final class ReadAheadWindows {
 
     static final int FILES_MAX = 8;
+
+    /** Each step costs a fast reader one round trip to the store. */
+    private static final int GROWTH_FACTOR = 4;
 
     /** The file that reaches this size ends a window. */
     private static final long BYTES_MAX = 64L << 20;
@@ -43,7 +46,7 @@ final class ReadAheadWindows {
         Window previous = windows.get(current.name());
         int fileCount = 1;
         if (previous != null && nowNanos - previous.sinceNanos < PROMPT_NANOS) {
-            fileCount = Math.min(FILES_MAX, 2 * previous.fileCount);
+            fileCount = Math.min(FILES_MAX, GROWTH_FACTOR * previous.fileCount);
         }
         List<HistoryFile> files = new ArrayList<>();
         long bytes = 0;
