@@ -37,13 +37,16 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         createTopic("plain --broker-group g2");
         createTopic("twice --broker-group g2");
         createTopic("declared --broker-group g2");
+        createTopic("replaced --broker-group g2 --retention forever");
+        createTopic("handed --broker-group g2 --retention 7d");
+        createTopic("chosen --broker-group g2 --type fifo");
         for (String topic : SHORTENED) {
             createTopic(topic + " --broker-group g1 --queues 1");
         }
         createTopic("halved --broker-group g1");
         var first = BrokerInternals.brokerGroupsOf(requireNonNull(brokers.get("g1")));
         var state = BrokerInternals.stateOf(requireNonNull(brokers.get("g1")));
-        awaitCommand().until(() -> state.peerTopics().topicsOf("g2").contains("steps"));
+        awaitCommand().until(() -> state.peerTopics().topicsOf("g2").containsAll(List.of("steps", "chosen")));
         awaitCommand().until(() -> first.view().mayHost("g2", "twice"));
         createTopic("late --broker-group g2 --retention forever");
         kill("g2", "g1");
@@ -78,8 +81,31 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         createTopic("halved --broker-group g3");
         runOk("g1", "topic alter halved --ttl 1h");
         runOk("g1", "topic delete halved --broker-group g3 --yes");
+        replaceAndHandOverCopies();
         start(2);
         awaitAllLeaders();
+    }
+
+    private void replaceAndHandOverCopies() throws IOException {
+        createTopic("replaced --broker-group g1");
+        runOk("g1", "topic alter replaced --ttl 1h");
+        runOk("g1", "topic delete replaced --broker-group g1 --yes");
+        createTopic("replaced --broker-group g1");
+        runOk("g1", "topic undelete replaced --replace --broker-group g1");
+
+        createTopic("handed --broker-group g1");
+        runOk("g1", "topic alter handed --retention forever --ttl 1h");
+        createTopic("handed --broker-group g3");
+        runOk("g1", "topic delete handed --broker-group g1 --yes");
+
+        createTopic("chosen --broker-group g1 --type fifo --retention 1d");
+        runOk("g1", "topic alter chosen --ttl 1h");
+
+        createTopic("renewed --broker-group g1");
+        runOk("g1", "topic alter renewed --retention 1h --yes");
+        runOk("g1", "topic delete renewed --broker-group g1 --yes");
+        createTopic("renewed --broker-group g3");
+        runOk("g1", "topic alter renewed --ttl 1h");
     }
 
     /** The last change reaches g1 before its synchronization has the second. */
@@ -108,7 +134,7 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
     }
 
     @ParameterizedTest
-    @CsvSource({"ledger, g3", "steps, g1", "late, g1"})
+    @CsvSource({"ledger, g3", "steps, g1", "late, g1", "replaced, g1", "handed, g3"})
     void bothCopiesGetTheChosenSettingsAndTheChange(String topic, String groupOfCopy) {
         awaitSettings(topic, "g2", -1);
         awaitSettings(topic, groupOfCopy, -1);
@@ -117,6 +143,11 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
     @Test
     void hostKeepsItsOwnDefaults() {
         awaitSettings("plain", "g2", Duration.ofDays(30).toMillis());
+        awaitSettings("chosen", "g2", Duration.ofDays(30).toMillis());
+
+        awaitCommand()
+                .untilAsserted(() ->
+                        runOk("g1", "export --sections topics").assertErrContains("omits retention of topic plain"));
     }
 
     @Test
@@ -160,6 +191,8 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
 
         assertFails(
                 CliExitCodes.REJECTED, "topic undelete reused --broker-group g1", "would get the restored settings");
+        assertFails(
+                CliExitCodes.REJECTED, "topic undelete renewed --broker-group g1", "would get the restored settings");
     }
 
     @Test

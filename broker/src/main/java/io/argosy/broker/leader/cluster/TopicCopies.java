@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param routes the topic's queues according to a name server, which also remembers unreachable broker groups
  * @param immovableHost the broker group that last had it as a FIFO, ordered, compacted or pinned topic
  * @param absent those of {@code unreachable} that are {@linkplain Members.Member#isAbsent absent}, and so have no routes
- * @param downHosts those of {@code unreachable} that host the topic by their routes or last report, or have never reported
+ * @param downHosts those of {@code unreachable} that host the topic by their routes, their last report or the log, or have never reported
  */
 public record TopicCopies(
         String ownGroup,

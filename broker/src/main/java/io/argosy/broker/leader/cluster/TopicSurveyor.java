@@ -195,7 +195,9 @@ public final class TopicSurveyor {
         List<String> routedHosts =
                 routes.stream().map(route -> route.group().name()).toList();
         List<String> downHosts = unreachable.stream()
-                .filter(host -> routedHosts.contains(host) || members.view().mayHost(host, topic))
+                .filter(host -> routedHosts.contains(host)
+                        || immovableHost.equals(Optional.of(host))
+                        || members.view().mayHost(host, topic))
                 .toList();
         return new TopicCopies(
                 broker.ownGroup().get().name(),

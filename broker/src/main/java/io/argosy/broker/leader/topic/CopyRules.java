@@ -108,11 +108,12 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                 .toList());
     }
 
-    /** A copy with older settings than a deleted one belongs to another topic, and would adopt the restored settings. */
-    void requireNoOlderSettings(long changedMillis) {
+    /** A copy that lacks a change of a deleted one belongs to another topic, and would adopt the restored settings. */
+    void requireNoOlderSettings(TopicView restored) {
         others.reports().forEach((host, report) -> {
-            long theirMillis = report.topic().map(TopicView::lastChangeMillis).orElse(Long.MAX_VALUE);
-            if (theirMillis < changedMillis && ResourceNames.creatableBySend(name)) {
+            boolean isOlder =
+                    report.topic().map(copy -> lacksChangeOf(copy, restored)).orElse(false);
+            if (isOlder && ResourceNames.creatableBySend(name)) {
                 throw conflictWith(
                         host,
                         "the name is taken by another topic " + name
@@ -120,6 +121,11 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                                 + " --replace without --broker-group");
             }
         });
+    }
+
+    private static boolean lacksChangeOf(TopicView copy, TopicView restored) {
+        return copy.lastChangeMillis() < restored.lastChangeMillis()
+                || (copy.changedMillis() == 0 && !copy.partialChanges().covers(restored.partialChanges()));
     }
 
     /** A further copy would be open to clients. */

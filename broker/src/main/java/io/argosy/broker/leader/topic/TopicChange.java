@@ -139,10 +139,11 @@ public sealed interface TopicChange {
      * Restores a deleted copy under this name.
      *
      * @param isFirstStep whether the caller cannot have restored any of the other copies yet
-     * @param changedMillis the time of the copy's settings; 0 if the caller wants them to replace those of other hosts
+     * @param settingsSource the copy whose settings would reach other hosts; empty if the caller wants them to replace theirs
      * @param isImporting whether the copy was deleted during an import, so that it returns closed to clients
      */
-    record Restore(String name, TopicCopy copy, boolean isFirstStep, long changedMillis, boolean isImporting)
+    record Restore(
+            String name, TopicCopy copy, boolean isFirstStep, Optional<TopicView> settingsSource, boolean isImporting)
             implements TopicChange {
         @Override
         public Optional<TopicCopy> claim(Optional<TopicView> local) {

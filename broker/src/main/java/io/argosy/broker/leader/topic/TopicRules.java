@@ -89,7 +89,7 @@ public final class TopicRules {
         }
         copyRules().requireSameQueueList(change.copy(), /* extendsUnusedList= */ true);
         copyRules().admit(change.copy());
-        copyRules().requireNoOlderSettings(change.changedMillis());
+        change.settingsSource().ifPresent(copyRules()::requireNoOlderSettings);
     }
 
     public static String noSuchTopicText(String name) {
@@ -144,44 +144,59 @@ public final class TopicRules {
             if (local.isEmpty() && limits.isDraining()) {
                 copyRules().requireNoObstacleToDrain(change.pinned().copy());
             }
-        } else if (local.isEmpty() && isFurtherCopy(change, rivals)) {
-            return addCopy(settings, rivals);
+        } else if (local.isEmpty() && isFurtherCopy(change)) {
+            return addCopy(settings);
         } else if (local.isEmpty()) {
             requireCapacity(settings, 0, 0);
+        }
+        if (change.source() == Source.SPREAD) {
+            settings = withPartialChangesOfHosts(settings);
         }
         return accept(settings, others.absentHost().map(this::replacementWarning));
     }
 
+    /**
+     * A new copy has the values of the partial changes, and must pass them on if it outlasts the other copies. Its sum has an earlier
+     * time, so that the synchronization still starts the grace periods.
+     */
+    private TopicSettings withPartialChangesOfHosts(TopicSettings settings) {
+        TopicSettings changes = newestCopy().map(TopicView::partialChanges).orElse(TopicSettings.NONE);
+        if (changes.equals(TopicSettings.NONE) || !limits.features().isOn(Feature.PARTIAL_CHANGES)) {
+            return settings;
+        }
+        return settings.withPartialChanges(changes.withChangeTime(changes.changedMillis() - 1));
+    }
+
     /** A spread brings its own settings and consumer groups, and a first send never adds a copy beside an available one. */
-    private boolean isFurtherCopy(Create change, TopicCopies rivals) {
+    private boolean isFurtherCopy(Create change) {
         return (change.source() == Source.OPERATOR || change.source() == Source.BROADCAST)
                 && !change.copy().pinned()
                 && limits.features().isOn(Feature.SETTINGS_SYNC)
-                && (newestCopy().isPresent() || !rivals.downHosts().isEmpty());
+                && (newestCopy().isPresent() || !others.downHosts().isEmpty());
     }
 
     /** The defaults of a retry or dead-letter topic were nobody's choice. */
     private Optional<TopicView> newestCopy() {
         return others.topics()
                 .filter(topic -> topic.changedMillis() != 0 || ResourceNames.creatableBySend(name))
-                .max(Comparator.comparingLong(TopicView::changedMillis));
+                .max(Comparator.comparingLong(TopicView::changedMillis).thenComparingLong(TopicView::lastChangeMillis));
     }
 
     /**
      * Plans a creation like a spread. If the other hosts are down, the copy keeps the requested settings without a change time, so
      * that they override none.
      */
-    private Accepted addCopy(TopicSettings requested, TopicCopies rivals) {
+    private Accepted addCopy(TopicSettings requested) {
         TopicView model = newestCopy().orElse(null);
         TopicSettings settings = requested.withPermission(TopicPermission.READ_WRITE);
         Optional<String> warning = others.absentHost().map(this::replacementWarning);
         if (model == null) {
             warning = warning.or(() ->
-                    Optional.of("broker group " + rivals.downHosts().getFirst() + " is down and may also host topic "
+                    Optional.of("broker group " + others.downHosts().getFirst() + " is down and may also host topic "
                             + name + ". If it does, its settings can replace those of this copy"));
         } else {
             // A report has only the grace periods that have not ended.
-            settings = model.settingsOfNewCopy(0)
+            settings = withPartialChangesOfHosts(model.settingsOfNewCopy(0))
                     .supportedAt(limits.features().current())
                     .withType(requested.type().orElse(TopicType.NORMAL))
                     .withQueueCount(requested.queueCount().orElse(0));

@@ -346,7 +346,7 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 UndeleteHandler.nameAfterUndelete(request),
                 TopicCopy.of(topic),
                 request.getDryRun() || request.getOnlyCopy(),
-                request.getReplace() ? 0 : topic.lastChangeMillis(),
+                request.getReplace() ? Optional.empty() : Optional.of(topic),
                 topic.isImporting());
         run(call).decide(change, plan -> restore.run());
     }

@@ -236,6 +236,11 @@ public final class TopicSettings {
                 .withReserve(sum.reserve().map(reserve -> TopicReserve.withoutLimits(reserve.bytes())));
     }
 
+    /** Returns whether this sum of partial changes names every setting of another. */
+    public boolean covers(TopicSettings other) {
+        return other.withChangeTime(0).followedBy(this).equals(NONE.followedBy(this));
+    }
+
     /** Returns whether these settings contain at most the retention and the full-log policy. */
     public boolean hasOnlyFeatureLevel2Attributes() {
         return List.of(TopicAttribute.WHEN_FULL, TopicAttribute.RETENTION).containsAll(attributes.keySet());

@@ -511,7 +511,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 newQueueList(),
                 settings.partitionMap(),
                 /* importEndIndex= */ 0,
-                TopicSettings.NONE);
+                settings.partialChanges());
     }
 
     TopicCommandOutcome extendTopicToBrokerGroup(
@@ -679,14 +679,24 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return Result.NAME_TAKEN;
         }
         removeFromDeleted(topic);
-        long changedMillis = topic.changedMillis();
+        TopicView restored = topic;
         if (command.action() == UndoWindow.Action.REPLACE) {
-            changedMillis = SettingsTimestamp.changeMillisOfReplacement(
-                    changedMillis, other == null ? 0 : other.changedMillis(), command.settingsMillisOrNonce());
+            restored = asReplacementOf(topic, other, command.settingsMillisOrNonce());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.restorableUntilMillis()));
         }
-        restoreAs(topic, command.name(), changedMillis, entryTimeMillis);
+        restoreAs(restored, command.name(), restored.changedMillis(), entryTimeMillis);
         return Result.DONE;
+    }
+
+    /** The restored settings must win over the replaced ones. If neither have a change time, they override no other host's. */
+    private TopicView asReplacementOf(TopicView topic, @Nullable TopicView replaced, long requestedMillis) {
+        long millis = SettingsTimestamp.changeMillisOfReplacement(
+                topic.lastChangeMillis(), replaced == null ? 0 : replaced.lastChangeMillis(), requestedMillis);
+        boolean hasChangeTime = topic.changedMillis() != 0 || (replaced != null && replaced.changedMillis() != 0);
+        if (hasChangeTime || !parts.isEnabled(Feature.PARTIAL_CHANGES)) {
+            return topic.withChangeTime(millis);
+        }
+        return topic.withPartialChanges(topic.partialChanges().withChangeTime(millis));
     }
 
     /** A part is not deleted if its broker group was restored to a time before the topic got the new name. */

@@ -232,6 +232,10 @@ public record TopicView(
                 partialChanges);
     }
 
+    TopicView withChangeTime(long millis) {
+        return of(name, topicId, settings().withChangeTime(millis));
+    }
+
     TopicView withPartialChanges(TopicSettings changes) {
         return of(name, topicId, settings().withPartialChanges(changes));
     }

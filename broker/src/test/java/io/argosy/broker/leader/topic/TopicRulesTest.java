@@ -56,7 +56,7 @@ class TopicRulesTest {
         assertRejected(plan(creation(TopicType.FIFO, Source.BROADCAST), others), Cause.TEMPORARY, "g2");
         assertRejected(plan(creation(TopicType.NORMAL, Source.AUTOMATIC), others), Cause.TEMPORARY, "g2");
         assertRejected(
-                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true, 0, false), others),
+                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true, Optional.empty(), false), others),
                 Cause.TEMPORARY,
                 "g2");
     }
@@ -70,7 +70,7 @@ class TopicRulesTest {
         for (Source source : List.of(Source.OPERATOR, Source.BROADCAST)) {
             plans.add(plan(creation(type, source), others));
         }
-        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true, 0, false), others));
+        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true, Optional.empty(), false), others));
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
         plans.add(plan(new Alter(TOPIC, settings(type, 4), false, 0, List.of(), false), others));
 
@@ -145,7 +145,7 @@ class TopicRulesTest {
     @Test
     void laterStepOfAnUndeletionJoinsTheCopiesOfTheEarlierOnes() {
         accepted(
-                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false, 0, false),
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false, Optional.empty(), false),
                 orderedOnSecond(Map.of(), true));
     }
 
@@ -159,7 +159,7 @@ class TopicRulesTest {
                 new Create(TOPIC, ordered(queueCount), Source.OPERATOR, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.BROADCAST, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.SPREAD, List.of()),
-                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true, 0, false));
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true, Optional.empty(), false));
     }
 
     private static TopicCopies orderedOnSecond(Map<String, Integer> otherHostQueues, boolean isUsed) {

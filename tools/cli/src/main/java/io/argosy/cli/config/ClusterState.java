@@ -79,7 +79,10 @@ final class ClusterState {
         Optional<Long> commonValue(TopicSetting setting) {
             TopicInfo newest = settings();
             long value = setting.type().normalize(setting.valueIn(newest));
-            boolean differs = newest.getChangedMillis() == 0
+            boolean replacesOthers = newest.getChangedMillis() != 0
+                    && byBrokerGroup.values().stream()
+                            .allMatch(copy -> copy.getPartialChangeMillis() < newest.getChangedMillis());
+            boolean differs = !replacesOthers
                     && byBrokerGroup.values().stream()
                             .map(copy -> DEFAULTS.toBuilder().mergeFrom(copy).build())
                             .anyMatch(copy -> setting.type().normalize(setting.valueIn(copy)) != value);

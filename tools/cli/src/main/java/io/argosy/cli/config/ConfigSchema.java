@@ -339,7 +339,7 @@ final class ConfigSchema {
                     all.add(new Setting<>(
                             setting.key(),
                             ValueType.TEXT,
-                            topic -> Optional.of(setting.textIn(topic.settings())),
+                            topic -> topic.commonValue(setting).map(_ -> setting.textIn(topic.settings())),
                             TopicValues::putTimestampType,
                             setting.level()));
                 default -> all.add(topicSetting(setting));

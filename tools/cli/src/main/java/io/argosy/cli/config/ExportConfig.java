@@ -80,6 +80,7 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         if (sections.contains(ConfigSchema.TOPICS.key())) {
             addTopics(cluster, all.putObject(ConfigSchema.TOPICS.key()));
             warnOfMissingHosts(cluster, fanOut);
+            warnOfDifferentSettings(cluster, fanOut);
         }
         if (sections.contains(ConfigSchema.GROUPS.key())) {
             ObjectNode groups = all.putObject(ConfigSchema.GROUPS.key());
@@ -136,6 +137,17 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
                                         + OrderedTopics.missingQueuesText(name, host, queues));
                             }
                         }));
+    }
+
+    private static void warnOfDifferentSettings(ClusterState cluster, BrokerGroupFanOut fanOut) {
+        cluster.topics().forEach((name, topic) -> {
+            for (TopicSetting setting : TopicSetting.values()) {
+                if (setting != TopicSetting.TYPE && topic.commonValue(setting).isEmpty()) {
+                    fanOut.printNote("warning: the export omits " + setting.key() + " of topic " + name
+                            + ", because its broker groups have different values. Set one with 'argosy topic alter'");
+                }
+            }
+        });
     }
 
     private static boolean isOmitted(TopicSetting setting, TopicInfo topic) {

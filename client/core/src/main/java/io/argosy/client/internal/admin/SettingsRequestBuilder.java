@@ -55,8 +55,8 @@ public final class SettingsRequestBuilder {
                 .max()
                 .orElseThrow();
         long changeMillis = Math.max(nowMillis, lastMillis + 1);
-        if (here.getPartialChangeMillis() > newest.getChangedMillis()) {
-            // This host merges its partial changes with the others' settings itself. If it has the latest, its result
+        if (lastMillis > newest.getChangedMillis()) {
+            // The latest change is partial, so each host merges the settings itself. If it has the latest, its result
             // must win.
             return change.toBuilder()
                     .setChangedMillis(lastChangeMillis(here) == lastMillis ? changeMillis + 1 : changeMillis);

@@ -47,8 +47,12 @@ final class SettingsRequestBuilderTest {
         var returning =
                 TopicInfo.newBuilder().setRetentionMillis(7).setChangedMillis(1).build();
         var change = AlterTopicRequest.newBuilder().setTtlMillis(1000).build();
-        List<TopicInfo> all = List.of(copy, returning);
+        var outdated = TopicInfo.newBuilder().setRetentionMillis(3).build();
+        List<TopicInfo> all = List.of(copy, returning, outdated);
 
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, outdated, all, LAGGING_CLOCK_MILLIS)
+                        .build())
+                .isEqualTo(change.toBuilder().setChangedMillis(201).build());
         assertThat(SettingsRequestBuilder.alterTopicRequest(change, returning, all, LAGGING_CLOCK_MILLIS)
                         .build())
                 .isEqualTo(change.toBuilder().setChangedMillis(201).build());
