@@ -40,6 +40,7 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         createTopic("replaced --broker-group g2 --retention forever");
         createTopic("handed --broker-group g2 --retention 7d");
         createTopic("chosen --broker-group g2 --type fifo");
+        createTopic("whole --broker-group g2");
         for (String topic : SHORTENED) {
             createTopic(topic + " --broker-group g1 --queues 1");
         }
@@ -100,6 +101,22 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
 
         createTopic("chosen --broker-group g1 --type fifo --retention 1d");
         runOk("g1", "topic alter chosen --ttl 1h");
+
+        createTopic("whole --broker-group g1");
+
+        createTopic("undone --broker-group g1 --retention forever --ttl 1h");
+        runOk("g1", "topic delete undone --broker-group g1 --yes");
+        createTopic("undone --broker-group g1");
+        createTopic("undone --broker-group g3");
+        runOk("g1", "topic alter undone --retention 1h --yes");
+        runOk("g1", "topic undelete undone --replace --broker-group g1");
+
+        for (String topic : List.of("moved", "%DLQ%moved")) {
+            createTopic(topic + " --broker-group g1");
+            runOk("g1", "topic alter " + topic + " --retention forever");
+            createTopic(topic + " --broker-group g3");
+            runOk("g1", "topic delete " + topic + " --broker-group g1 --yes");
+        }
 
         createTopic("renewed --broker-group g1");
         runOk("g1", "topic alter renewed --retention 1h --yes");
@@ -183,6 +200,33 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         assertFails(CliExitCodes.REJECTED, "topic undelete halved --replace", "--replace would delete it again");
 
         runOk("g1", "topic undelete halved --broker-group g3");
+    }
+
+    @Test
+    void replacementWinsOverTheReplacedChanges() {
+        awaitSettings("undone", "g3", -1);
+        awaitSettings("undone", "g1", -1);
+    }
+
+    @Test
+    void replacementOfAWholeTopicKeepsTheDefaultsOfEachHost() throws IOException {
+        awaitCommand()
+                .untilAsserted(() -> assertThat(sumQueueField("whole", "")).containsOnlyKeys("g1", "g2"));
+        runOk("g1", "topic delete whole --yes");
+        createTopic("whole --broker-group g1 --max-message-bytes 1KiB");
+        runOk("g1", "topic undelete whole --replace");
+
+        runOk("g1", "topic alter whole --broker-group g1 --ttl 1h");
+
+        awaitSettings("whole", "g2", Duration.ofDays(30).toMillis());
+    }
+
+    @Test
+    void newCopyContinuesItsDeletedModel() throws IOException {
+        assertThat(describe("%DLQ%moved", "g3").path("retentionMillis").asLong())
+                .isEqualTo(-1);
+
+        runOk("g1", "topic undelete moved --broker-group g1");
     }
 
     @Test

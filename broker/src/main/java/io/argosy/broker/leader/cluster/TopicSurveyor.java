@@ -97,8 +97,12 @@ public final class TopicSurveyor {
         return members.refresh().thenCompose(others -> survey(topic, others, immovableHost, /* isHurried= */ true));
     }
 
-    /** Asks only the broker groups that may host the topic. It does not wait for those that are known to be down. */
-    public CompletableFuture<HostSettings> surveyHosts(String topic) {
+    /**
+     * Asks the broker groups that may host the topic. It does not wait for those that are known to be down.
+     *
+     * @param asksAll whether a copy counts that is too new for the routes and the reports
+     */
+    public CompletableFuture<HostSettings> surveyHosts(String topic, boolean asksAll) {
         Set<String> routed = new HashSet<>();
         Set<String> available = new HashSet<>();
         for (TopicQueues route : members.nameServers().placements(topic)) {
@@ -109,7 +113,7 @@ public final class TopicSurveyor {
         }
         ClusterView view = members.view();
         List<Member> hosts = members.list().stream()
-                .filter(member -> routed.contains(member.name()) || view.mayHost(member.name(), topic))
+                .filter(member -> asksAll || routed.contains(member.name()) || view.mayHost(member.name(), topic))
                 .toList();
         List<Member> running = hosts.stream()
                 .filter(member -> available.contains(member.name()) || !view.isUnresponsive(member.name()))

@@ -155,16 +155,17 @@ public final class TopicRules {
         return accept(settings, others.absentHost().map(this::replacementWarning));
     }
 
-    /**
-     * A new copy has the values of the partial changes, and must pass them on if it outlasts the other copies. Its sum has an earlier
-     * time, so that the synchronization still starts the grace periods.
-     */
+    /** A new copy has the values of the partial changes, and must pass them on if it outlasts the other copies. */
     private TopicSettings withPartialChangesOfHosts(TopicSettings settings) {
         TopicSettings changes = newestCopy().map(TopicView::partialChanges).orElse(TopicSettings.NONE);
         if (changes.equals(TopicSettings.NONE) || !limits.features().isOn(Feature.PARTIAL_CHANGES)) {
             return settings;
         }
-        return settings.withPartialChanges(changes.withChangeTime(changes.changedMillis() - 1));
+        // With an earlier time, the synchronization starts the grace period of a retention that the copy still lacks.
+        boolean lacksRetention =
+                changes.retention().isPresent() && !changes.retention().equals(settings.retention());
+        return settings.withPartialChanges(
+                lacksRetention ? changes.withChangeTime(changes.changedMillis() - 1) : changes);
     }
 
     /** A spread brings its own settings and consumer groups, and a first send never adds a copy beside an available one. */
@@ -178,7 +179,7 @@ public final class TopicRules {
     /** The defaults of a retry or dead-letter topic were nobody's choice. */
     private Optional<TopicView> newestCopy() {
         return others.topics()
-                .filter(topic -> topic.changedMillis() != 0 || ResourceNames.creatableBySend(name))
+                .filter(topic -> topic.lastChangeMillis() != 0 || ResourceNames.creatableBySend(name))
                 .max(Comparator.comparingLong(TopicView::changedMillis).thenComparingLong(TopicView::lastChangeMillis));
     }
 

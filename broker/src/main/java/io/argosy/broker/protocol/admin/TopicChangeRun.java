@@ -149,13 +149,17 @@ record TopicChangeRun(
             next.accept(new Baseline(this, /* isPartial= */ false));
             return;
         }
-        var baseline = cluster.topicSurveyor().surveyHosts(request.getName()).thenCompose(hosts -> {
-            CompletableFuture<TopicChangeRun> adopted = completedFuture(this);
-            for (TopicView copy : copiesToAdopt(hosts, request)) {
-                adopted = adopted.thenCompose(run -> run.adopt(copy, cluster));
-            }
-            return adopted.thenApply(run -> new Baseline(run, run.needsPartialChange(request.getName(), hosts)));
-        });
+        boolean asksAll = canChangePartially(request.getName());
+        var baseline = cluster.topicSurveyor()
+                .surveyHosts(request.getName(), asksAll)
+                .thenCompose(hosts -> {
+                    CompletableFuture<TopicChangeRun> adopted = completedFuture(this);
+                    for (TopicView copy : copiesToAdopt(hosts, request)) {
+                        adopted = adopted.thenCompose(run -> run.adopt(copy, cluster));
+                    }
+                    return adopted.thenApply(
+                            run -> new Baseline(run, run.needsPartialChange(request.getName(), hosts)));
+                });
         call.after(baseline, next);
     }
 
@@ -175,12 +179,15 @@ record TopicChangeRun(
                 .toList();
     }
 
+    private boolean canChangePartially(String name) {
+        return broker.state().features().isOn(Feature.PARTIAL_CHANGES)
+                && topics.apply(name).map(topic -> topic.changedMillis() == 0).orElse(false);
+    }
+
     /** Settings without a change time must not replace different ones of another host, which may be down (ADR 152). */
     private boolean needsPartialChange(String name, HostSettings hosts) {
         TopicView own = topics.apply(name).orElse(null);
-        if (own == null
-                || own.changedMillis() != 0
-                || !broker.state().features().isOn(Feature.PARTIAL_CHANGES)) {
+        if (own == null || !canChangePartially(name)) {
             return false;
         }
         return !hosts.isComplete()

@@ -540,7 +540,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         nextId = Math.incrementExact(nextId);
         totalQueueCount += topic.queueCount();
         addCreatedTopic(topic);
-        if (topic.changedMillis() != 0) {
+        if (topic.lastChangeMillis() != 0) {
             settingsChangeCount.incrementAndGet();
         }
         return new TopicCommandOutcome.Created(topic);
@@ -628,7 +628,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         pendingChanges.add(new Change.Deleted(topic.name(), ++appliedVersion));
-        if (topic.changedMillis() != 0) {
+        if (topic.lastChangeMillis() != 0) {
             settingsChangeCount.incrementAndGet();
         }
         if (command.restorableUntilMillis() == 0) {
@@ -688,15 +688,17 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return Result.DONE;
     }
 
-    /** The restored settings must win over the replaced ones. If neither have a change time, they override no other host's. */
+    /** The restored settings must win over the replaced ones, which other broker groups can still have. */
     private TopicView asReplacementOf(TopicView topic, @Nullable TopicView replaced, long requestedMillis) {
         long millis = SettingsTimestamp.changeMillisOfReplacement(
                 topic.lastChangeMillis(), replaced == null ? 0 : replaced.lastChangeMillis(), requestedMillis);
-        boolean hasChangeTime = topic.changedMillis() != 0 || (replaced != null && replaced.changedMillis() != 0);
-        if (hasChangeTime || !parts.isEnabled(Feature.PARTIAL_CHANGES)) {
+        if (topic.changedMillis() != 0 || !parts.isEnabled(Feature.PARTIAL_CHANGES)) {
             return topic.withChangeTime(millis);
         }
-        return topic.withPartialChanges(topic.partialChanges().withChangeTime(millis));
+        TopicSettings change =
+                replaced == null ? TopicSettings.NONE : TopicSettingsMerge.changeBetween(replaced, topic);
+        return topic.withPartialChanges(
+                topic.partialChanges().followedBy(change).withChangeTime(millis));
     }
 
     /** A part is not deleted if its broker group was restored to a time before the topic got the new name. */
