@@ -92,7 +92,8 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         runOk("g1", "topic alter replaced --ttl 1h");
         runOk("g1", "topic delete replaced --broker-group g1 --yes");
         createTopic("replaced --broker-group g1");
-        runOk("g1", "topic undelete replaced --replace --broker-group g1");
+        assertFails(CliExitCodes.REJECTED, "topic undelete replaced --replace --broker-group g1", "g2 is unreachable");
+        assertThat(run("topic undelete replaced --replace").exitCode()).isNotZero();
 
         createTopic("handed --broker-group g1");
         runOk("g1", "topic alter handed --retention forever --ttl 1h");
@@ -109,7 +110,6 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         createTopic("undone --broker-group g1");
         createTopic("undone --broker-group g3");
         runOk("g1", "topic alter undone --retention 1h --yes");
-        runOk("g1", "topic undelete undone --replace --broker-group g1");
 
         for (String topic : List.of("moved", "%DLQ%moved")) {
             createTopic(topic + " --broker-group g1");
@@ -151,7 +151,7 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
     }
 
     @ParameterizedTest
-    @CsvSource({"ledger, g3", "steps, g1", "late, g1", "replaced, g1", "handed, g3"})
+    @CsvSource({"ledger, g3", "steps, g1", "late, g1", "handed, g3"})
     void bothCopiesGetTheChosenSettingsAndTheChange(String topic, String groupOfCopy) {
         awaitSettings(topic, "g2", -1);
         awaitSettings(topic, groupOfCopy, -1);
@@ -203,22 +203,49 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
     }
 
     @Test
+    void replacementOfOneCopyShortensNoRetention() {
+        awaitCommand()
+                .untilAsserted(() -> assertThat(describe("replaced", "g1")
+                                .path("retentionMillis")
+                                .asLong())
+                        .isEqualTo(-1));
+
+        awaitCommand()
+                .untilAsserted(() -> assertFails(
+                        CliExitCodes.REJECTED,
+                        "topic undelete replaced --replace --broker-group g1",
+                        "would shorten the retention"));
+    }
+
+    @Test
+    void dryRunWarnsIfAnyCopyGetsAShorterRetention() {
+        awaitSettings("plain", "g2", Duration.ofDays(30).toMillis());
+
+        awaitCommand()
+                .untilAsserted(() -> runOk("g1", "topic alter plain --retention 7d --dry-run")
+                        .assertErrContains("even unread ones"));
+    }
+
+    @Test
     void replacementWinsOverTheReplacedChanges() {
+        awaitCommand().untilAsserted(() -> runOk("g1", "topic undelete undone --replace --broker-group g1"));
+
         awaitSettings("undone", "g3", -1);
         awaitSettings("undone", "g1", -1);
     }
 
     @Test
-    void replacementOfAWholeTopicKeepsTheDefaultsOfEachHost() throws IOException {
+    void replacementOfAWholeTopicKeepsTheLongestRetention() throws IOException {
         awaitCommand()
                 .untilAsserted(() -> assertThat(sumQueueField("whole", "")).containsOnlyKeys("g1", "g2"));
         runOk("g1", "topic delete whole --yes");
         createTopic("whole --broker-group g1 --max-message-bytes 1KiB");
         runOk("g1", "topic undelete whole --replace");
 
-        runOk("g1", "topic alter whole --broker-group g1 --ttl 1h");
-
-        awaitSettings("whole", "g2", Duration.ofDays(30).toMillis());
+        awaitCommand()
+                .untilAsserted(() -> assertThat(
+                                describe("whole", "g1").path("retentionMillis").asLong())
+                        .isEqualTo(Duration.ofDays(30).toMillis()));
     }
 
     @Test

@@ -19,6 +19,7 @@ import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.route.OutageRemedy;
 import io.argosy.wire.route.RouteSource.TopicQueues;
 import io.argosy.wire.route.TopicPlacementPolicy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -119,6 +120,20 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                         "the name is taken by another topic " + name
                                 + ", which would get the restored settings. Use --as NAME, or"
                                 + " --replace without --broker-group");
+            }
+        });
+    }
+
+    /** A replacement gives its settings to all hosts. Settings without a change time must not shorten their retention. */
+    void requireNoLongerRetention(TopicView restored) {
+        requireReachable(others.downHosts());
+        others.reports().forEach((host, report) -> {
+            Duration retention = report.topic().map(TopicView::retention).orElse(Duration.ZERO);
+            if (retention.compareTo(restored.retention()) > 0) {
+                throw conflictWith(
+                        host,
+                        "the restored copy would shorten the retention of another topic " + name
+                                + ". Use --as NAME, or --replace without --broker-group");
             }
         });
     }

@@ -139,11 +139,10 @@ public sealed interface TopicChange {
      * Restores a deleted copy under this name.
      *
      * @param isFirstStep whether the caller cannot have restored any of the other copies yet
-     * @param settingsSource the copy whose settings would reach other hosts; empty if the caller wants them to replace theirs
-     * @param isImporting whether the copy was deleted during an import, so that it returns closed to clients
+     * @param deleted the copy, whose settings reach the other hosts. If it was deleted during an import, it returns closed to clients
+     * @param replaces whether the caller wants these settings to replace those of the other hosts
      */
-    record Restore(
-            String name, TopicCopy copy, boolean isFirstStep, Optional<TopicView> settingsSource, boolean isImporting)
+    record Restore(String name, TopicCopy copy, boolean isFirstStep, TopicView deleted, boolean replaces)
             implements TopicChange {
         @Override
         public Optional<TopicCopy> claim(Optional<TopicView> local) {

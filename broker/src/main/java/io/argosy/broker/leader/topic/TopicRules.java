@@ -84,12 +84,16 @@ public final class TopicRules {
             copyRules().admit(change.copy());
             return;
         }
-        if (!change.isImporting()) {
+        if (!change.deleted().isImporting()) {
             copyRules().requireNoImport();
         }
         copyRules().requireSameQueueList(change.copy(), /* extendsUnusedList= */ true);
         copyRules().admit(change.copy());
-        change.settingsSource().ifPresent(copyRules()::requireNoOlderSettings);
+        if (!change.replaces()) {
+            copyRules().requireNoOlderSettings(change.deleted());
+        } else if (change.deleted().changedMillis() == 0) {
+            copyRules().requireNoLongerRetention(change.deleted());
+        }
     }
 
     public static String noSuchTopicText(String name) {

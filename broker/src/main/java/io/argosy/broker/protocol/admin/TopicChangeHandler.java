@@ -346,8 +346,8 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 UndeleteHandler.nameAfterUndelete(request),
                 TopicCopy.of(topic),
                 request.getDryRun() || request.getOnlyCopy(),
-                request.getReplace() ? Optional.empty() : Optional.of(topic),
-                topic.isImporting());
+                topic,
+                request.getReplace());
         run(call).decide(change, plan -> restore.run());
     }
 

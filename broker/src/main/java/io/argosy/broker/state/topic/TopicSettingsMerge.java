@@ -65,17 +65,6 @@ public final class TopicSettingsMerge {
         return before.withSettings(merged, queueCount, mergedMillis, entryTimeMillis);
     }
 
-    /** Returns the change that names only the synchronized settings in which the topics differ. */
-    static TopicSettings changeBetween(TopicView from, TopicView to) {
-        TopicValues old = from.values();
-        TopicValues differences = to.values().filter((setting, value) -> value != old.get(setting));
-        KafkaSettings kafka =
-                from.publishSettings().kafka().equals(to.publishSettings().kafka())
-                        ? KafkaSettings.NONE
-                        : to.publishSettings().asReplacement().kafka();
-        return TopicSettings.NONE.followedBy(TopicSettings.of(differences, kafka, 0));
-    }
-
     /** Omits the settings that the topic cannot have beside its others, such as a TTL if it is compacted. */
     private static TopicSettings withoutConflicts(TopicSettings changes, TopicView topic) {
         if (suits(changes, topic)) {

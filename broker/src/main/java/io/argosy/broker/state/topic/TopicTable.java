@@ -679,26 +679,16 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return Result.NAME_TAKEN;
         }
         removeFromDeleted(topic);
-        TopicView restored = topic;
+        long changedMillis = topic.changedMillis();
         if (command.action() == UndoWindow.Action.REPLACE) {
-            restored = asReplacementOf(topic, other, command.settingsMillisOrNonce());
+            changedMillis = SettingsTimestamp.changeMillisOfReplacement(
+                    topic.lastChangeMillis(),
+                    other == null ? 0 : other.lastChangeMillis(),
+                    command.settingsMillisOrNonce());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.restorableUntilMillis()));
         }
-        restoreAs(restored, command.name(), restored.changedMillis(), entryTimeMillis);
+        restoreAs(topic, command.name(), changedMillis, entryTimeMillis);
         return Result.DONE;
-    }
-
-    /** The restored settings must win over the replaced ones, which other broker groups can still have. */
-    private TopicView asReplacementOf(TopicView topic, @Nullable TopicView replaced, long requestedMillis) {
-        long millis = SettingsTimestamp.changeMillisOfReplacement(
-                topic.lastChangeMillis(), replaced == null ? 0 : replaced.lastChangeMillis(), requestedMillis);
-        if (topic.changedMillis() != 0 || !parts.isEnabled(Feature.PARTIAL_CHANGES)) {
-            return topic.withChangeTime(millis);
-        }
-        TopicSettings change =
-                replaced == null ? TopicSettings.NONE : TopicSettingsMerge.changeBetween(replaced, topic);
-        return topic.withPartialChanges(
-                topic.partialChanges().followedBy(change).withChangeTime(millis));
     }
 
     /** A part is not deleted if its broker group was restored to a time before the topic got the new name. */

@@ -232,10 +232,6 @@ public record TopicView(
                 partialChanges);
     }
 
-    TopicView withChangeTime(long millis) {
-        return of(name, topicId, settings().withChangeTime(millis));
-    }
-
     TopicView withPartialChanges(TopicSettings changes) {
         return of(name, topicId, settings().withPartialChanges(changes));
     }

@@ -19,6 +19,7 @@ import io.argosy.broker.state.command.KafkaSettings;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.topic.TopicSetting;
 import io.argosy.wire.topic.TopicValues;
 import java.time.Duration;
@@ -34,6 +35,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The decisions that depend on outages and concurrent changes of other broker groups. This broker group is g1. */
 class TopicRulesTest {
     private static final String TOPIC = "orders";
+    private static final TopicView DELETED =
+            TopicView.of(TOPIC, 1, TopicSettings.NONE.withRetention(Duration.ofDays(3)));
     private static final TopicCopies ALONE = TopicCopies.none("g1");
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
@@ -56,7 +59,7 @@ class TopicRulesTest {
         assertRejected(plan(creation(TopicType.FIFO, Source.BROADCAST), others), Cause.TEMPORARY, "g2");
         assertRejected(plan(creation(TopicType.NORMAL, Source.AUTOMATIC), others), Cause.TEMPORARY, "g2");
         assertRejected(
-                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true, Optional.empty(), false), others),
+                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true, DELETED, false), others),
                 Cause.TEMPORARY,
                 "g2");
     }
@@ -70,7 +73,7 @@ class TopicRulesTest {
         for (Source source : List.of(Source.OPERATOR, Source.BROADCAST)) {
             plans.add(plan(creation(type, source), others));
         }
-        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true, Optional.empty(), false), others));
+        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true, DELETED, false), others));
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
         plans.add(plan(new Alter(TOPIC, settings(type, 4), false, 0, List.of(), false), others));
 
@@ -145,7 +148,7 @@ class TopicRulesTest {
     @Test
     void laterStepOfAnUndeletionJoinsTheCopiesOfTheEarlierOnes() {
         accepted(
-                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false, Optional.empty(), false),
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false, DELETED, false),
                 orderedOnSecond(Map.of(), true));
     }
 
@@ -159,7 +162,7 @@ class TopicRulesTest {
                 new Create(TOPIC, ordered(queueCount), Source.OPERATOR, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.BROADCAST, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.SPREAD, List.of()),
-                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true, Optional.empty(), false));
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true, DELETED, false));
     }
 
     private static TopicCopies orderedOnSecond(Map<String, Integer> otherHostQueues, boolean isUsed) {

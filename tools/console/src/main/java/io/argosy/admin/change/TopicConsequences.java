@@ -51,9 +51,12 @@ public final class TopicConsequences {
         all.addIneffectiveSettings();
         all.addCleanupPolicy();
         if (appliesRetention(all.after.getCompaction())) {
-            all.addLowerLimits(previews.stream()
+            long tooOld = previews.stream()
                     .mapToLong(host -> host.response().getTooOldThen())
-                    .sum());
+                    .sum();
+            all.addLowerLimits(tooOld);
+            previews.forEach(
+                    host -> all.addLowerLimitsOfOtherCopy(host.response().getTopic(), tooOld));
         }
         all.addMovedKeys(addsQueues || change.getQueueCount() > hosts.totalQueueCount());
         all.addClientErrors();
@@ -85,6 +88,18 @@ public final class TopicConsequences {
                 : List.of(Notice.warning(
                         "keys move to other queues when a topic spans several broker groups, as these will: "
                                 + String.join(", ", topics)));
+    }
+
+    /** Copies without a change time can have different limits. */
+    private void addLowerLimitsOfOtherCopy(TopicInfo copy, long tooOld) {
+        boolean differs = copy.getRetentionMillis() != before.getRetentionMillis()
+                || copy.getRetentionBytes() != before.getRetentionBytes();
+        if (before.getChangedMillis() == 0 && differs) {
+            var other = new TopicConsequences(copy, change);
+            other.addLowerLimits(tooOld);
+            other.lines.removeAll(lines);
+            lines.addAll(other.lines);
+        }
     }
 
     private static boolean appliesRetention(CompactionSettings settings) {
