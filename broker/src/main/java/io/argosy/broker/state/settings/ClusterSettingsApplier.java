@@ -71,6 +71,12 @@ public final class ClusterSettingsApplier implements CommandApplier {
         return Outcome.TAKEN;
     }
 
+    /** A revoked permission must take effect before a reader sees a later message, however a follower batches its entries. */
+    @Override
+    public boolean endsBatch() {
+        return changed;
+    }
+
     @Override
     public void writeChanges(StateStore.Batch batch) {
         if (changed) {
