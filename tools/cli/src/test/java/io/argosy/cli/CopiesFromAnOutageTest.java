@@ -45,6 +45,11 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
             createTopic(topic + " --broker-group g1 --queues 1");
         }
         createTopic("halved --broker-group g1");
+        for (String topic : List.of("brief", "tied")) {
+            createTopic(topic + " --broker-group g1 --retention 30d --ttl 1m");
+            runOk("g1", "topic delete " + topic + " --yes");
+        }
+        createTopic("tied --broker-group g2 --retention 7d");
         var first = BrokerInternals.brokerGroupsOf(requireNonNull(brokers.get("g1")));
         var state = BrokerInternals.stateOf(requireNonNull(brokers.get("g1")));
         awaitCommand().until(() -> state.peerTopics().topicsOf("g2").containsAll(List.of("steps", "chosen")));
@@ -117,6 +122,9 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
             createTopic(topic + " --broker-group g3");
             runOk("g1", "topic delete " + topic + " --broker-group g1 --yes");
         }
+
+        createTopic("brief --broker-group g3");
+        runOk("g1", "topic alter brief --ttl 1h");
 
         createTopic("renewed --broker-group g1");
         runOk("g1", "topic alter renewed --retention 1h --yes");
@@ -254,6 +262,20 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
                 .isEqualTo(-1);
 
         runOk("g1", "topic undelete moved --broker-group g1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"brief, g3", "tied, g2"})
+    void restoredSettingsWithAChangeTimeReachNoOtherTopic(String topic, String host) {
+        // Only a host that g1 reaches can prevent the undelete.
+        awaitSettings("steps", "g1", -1);
+        awaitCommand().untilAsserted(() -> describe(topic, host));
+
+        awaitCommand()
+                .untilAsserted(() -> assertFails(
+                        CliExitCodes.REJECTED,
+                        "topic undelete " + topic + " --broker-group g1",
+                        "would get the restored settings"));
     }
 
     @Test

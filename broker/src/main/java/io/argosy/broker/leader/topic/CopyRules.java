@@ -139,6 +139,9 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     }
 
     private static boolean lacksChangeOf(TopicView copy, TopicView restored) {
+        if (restored.changedMillis() != 0) {
+            return restored.clusterWideSettings().isNewerThan(copy.clusterWideSettings());
+        }
         return copy.lastChangeMillis() < restored.lastChangeMillis()
                 || (copy.changedMillis() == 0 && !copy.partialChanges().covers(restored.partialChanges()));
     }
