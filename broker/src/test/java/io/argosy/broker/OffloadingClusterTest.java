@@ -19,10 +19,13 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ChangeBackupRequest;
 import io.argosy.proto.v1.ChangeBackupRequest.Action;
+import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.PlanTruncationRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
@@ -33,8 +36,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -302,6 +307,99 @@ final class OffloadingClusterTest {
             int deadLettersId =
                     state.topics().topic("%DLQ%billing").orElseThrow().topicId();
             assertThat(state.queues().maxOffset(deadLettersId, 0)).isOne();
+        }
+    }
+
+    @Test
+    void movesThatWaitForTheStoreCostOtherTopicsNoDeadLetter() throws Exception {
+        linkStoreTo(Files.createDirectory(directory.resolve("volume")));
+        try (var group = new OffloadingCluster(directory, 1);
+                Producer producer = group.client.producer().build()) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            var brief = CreateTopicRequest.newBuilder()
+                    .setRetentionMillis(Duration.ofHours(1).toMillis());
+            group.createTopic(brief.setName("expiring"));
+            int localId = group.createTopic(brief.setName("local"));
+            group.createTopic(CreateTopicRequest.newBuilder().setName("failed"));
+            var oneAttempt = ConfigureGroupRequest.newBuilder()
+                    .setName("strict")
+                    .setCreate(true)
+                    .setAttempts(1)
+                    .setIfAllFail(IfAllFail.IF_ALL_FAIL_GO_ON);
+            assertOk(group.admin().configureGroup(oneAttempt.build()).getStatus());
+            List<String> readers = List.of("mail", "audit", "search", "billing");
+            List<SimpleConsumer> consumers = new ArrayList<>();
+            try {
+                consumers.add(holdMessages(group, producer, "failed", 16, "strict"));
+                consumers.add(holdMessages(group, producer, "expiring", 100, "a"));
+                group.send(DISK_BYTES / 2);
+                group.awaitOffloaded();
+                producer.send(Message.of("local", new byte[1]));
+                for (String reader : readers) {
+                    consumers.add(holdMessages(group, producer, "local", 0, reader));
+                }
+                group.emptyCache();
+                ReplicatedState state = group.leader().state();
+
+                linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+                group.cluster.broker(1).advanceTime(Duration.ofHours(2));
+                assertThat(consumers.getFirst().receive(1, Duration.ofMinutes(10)))
+                        .isEmpty();
+                group.awaitRetention(() -> state.queues().minOffset(localId, 0) == 1);
+
+                assertThat(readers).allSatisfy(reader -> {
+                    int id =
+                            state.topics().topic("%DLQ%" + reader).orElseThrow().topicId();
+                    assertThat(state.queues().maxOffset(id, 0)).isOne();
+                });
+            } finally {
+                consumers.forEach(SimpleConsumer::close);
+            }
+        }
+    }
+
+    /** Sends further messages, and returns a consumer that has received all of the topic's messages. */
+    private static SimpleConsumer holdMessages(
+            OffloadingCluster group, Producer producer, String topic, int count, String consumerGroup) {
+        for (int i = 0; i < count; i++) {
+            producer.send(Message.of(topic, new byte[1]));
+        }
+        SimpleConsumer consumer = group.client
+                .simpleConsumer(consumerGroup)
+                .subscribe(topic)
+                .awaitDuration(Duration.ofSeconds(1))
+                .build();
+        var received = new AtomicInteger();
+        await().atMost(TIMEOUT)
+                .until(() -> received.addAndGet(
+                                consumer.receive(32, Duration.ofMinutes(10)).size())
+                        >= Math.max(1, count));
+        return consumer;
+    }
+
+    @Test
+    void retentionCanBeShortenedDuringAnOutage() throws Exception {
+        linkStoreTo(Files.createDirectory(directory.resolve("volume")));
+        try (var group = new OffloadingCluster(directory, 1);
+                Producer producer = group.client.producer().build()) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            group.createTopic(CreateTopicRequest.newBuilder().setName("aged"));
+            producer.send(Message.of("aged", new byte[1]));
+            group.cluster.broker(1).advanceTime(Duration.ofHours(10));
+            producer.send(Message.of("aged", new byte[1]));
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            group.emptyCache();
+            linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+
+            var response = group.admin()
+                    .alterTopic(AlterTopicRequest.newBuilder()
+                            .setName("aged")
+                            .setRetentionMillis(Duration.ofHours(5).toMillis())
+                            .build());
+
+            assertOk(response.getStatus());
+            assertThat(response.getTooOldThen()).isBetween(1L, 2L);
         }
     }
 

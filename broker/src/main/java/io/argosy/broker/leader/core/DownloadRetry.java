@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  */
 public final class DownloadRetry<T> {
 
-    private static final int FAILED_DOWNLOADS_MAX = 5;
+    public static final int FAILED_DOWNLOADS_MAX = 5;
 
     /** A read of many queues needs many files. The limit ends a read whose files keep evicting each other. */
     private static final int DOWNLOADS_MAX = 1024;

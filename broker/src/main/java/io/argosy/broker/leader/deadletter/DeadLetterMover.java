@@ -11,6 +11,7 @@ import static io.argosy.wire.name.DeadLetterProperties.REASON;
 import static io.argosy.wire.name.DeadLetterProperties.REDRIVE_COUNT;
 
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
@@ -27,6 +28,7 @@ import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
@@ -40,6 +42,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -154,6 +157,7 @@ public final class DeadLetterMover {
     final LeaderSubscriptions term;
     private final Duration retention;
     private final Deque<MoveRequest> queuedMoves = new ArrayDeque<>();
+    private final Map<MoveRequest, Integer> failedDownloadsByMove = new IdentityHashMap<>();
     private final Supplier<WriteGate> gate;
     private final Predicate<Feature> features;
     private int inFlight;
@@ -187,6 +191,7 @@ public final class DeadLetterMover {
         while (inFlight < IN_FLIGHT_MAX && !queuedMoves.isEmpty()) {
             MoveRequest next = queuedMoves.removeFirst();
             if (next.active.closed()) {
+                failedDownloadsByMove.remove(next);
                 next.onDone.accept(MoveOutcome.failed(LEADER_CHANGED_TEXT));
                 continue; // The next leader will dead-letter this message instead.
             }
@@ -208,6 +213,7 @@ public final class DeadLetterMover {
     /** Retries a move or reports its outcome. Then starts the next queued move. */
     private void finish(MoveRequest move, MoveOutcome outcome) {
         inFlight--;
+        failedDownloadsByMove.remove(move);
         boolean isSettled = outcome.isMoved() || outcome.isConcurrentChange();
         if (move.mode != MoveMode.TO_DLQ_WITH_RETRY || isSettled || move.active.closed()) {
             move.onDone.accept(outcome);
@@ -226,6 +232,25 @@ public final class DeadLetterMover {
             }
             leases.loop().scheduleAt(nowNanos + RETRY_NANOS, () -> add(move));
         }
+        startMoves();
+    }
+
+    /** Lets other moves run during a download, so that an outage of the store holds back only the messages that need it. */
+    private void awaitDownload(MoveRequest move, FileNotCachedException miss) {
+        if (failedDownloadsByMove.getOrDefault(move, 0) >= DownloadRetry.FAILED_DOWNLOADS_MAX) {
+            finish(move, MoveOutcome.failed(miss.toString()));
+            return;
+        }
+        inFlight--;
+        var _ = miss.download()
+                .thenAcceptAsync(
+                        succeeded -> {
+                            if (!succeeded) {
+                                failedDownloadsByMove.merge(move, 1, Integer::sum);
+                            }
+                            add(move);
+                        },
+                        leases.loop()::execute);
         startMoves();
     }
 
@@ -268,8 +293,8 @@ public final class DeadLetterMover {
 
     /** Reads the message, and continues the move on a worker thread. For a redrive, {@code deadLetters} is empty. */
     private void load(MoveRequest move, Optional<TopicView> deadLetters) {
-        CompletableFuture<?> _ = leases.queueMessages()
-                .readWithDownloads(move.queue.topicId(), move.queue.queueId(), move.offset, 1, 1, leases.workers())
+        CompletableFuture<?> _ = CompletableFuture.completedFuture(move.queue)
+                .thenCompose(queue -> leases.queueMessages().read(queue.topicId(), queue.queueId(), move.offset, 1, 1))
                 .whenCompleteAsync(
                         (messages, failure) -> onLoaded(move, deadLetters, messages, failure), leases.workers());
     }
@@ -279,6 +304,11 @@ public final class DeadLetterMover {
             Optional<TopicView> deadLetters,
             @Nullable List<StoredMessage> messages,
             @Nullable Throwable failure) {
+        FileNotCachedException miss = FileNotCachedException.in(failure).orElse(null);
+        if (miss != null) {
+            leases.loop().execute(() -> awaitDownload(move, miss));
+            return;
+        }
         if (messages == null) {
             finishOnLoop(move, String.valueOf(failure));
             return;

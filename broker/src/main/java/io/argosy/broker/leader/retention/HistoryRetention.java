@@ -372,12 +372,16 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     /** A busy topic at a limit always has more to delete, so a deletion alone requests no further round. */
     private CompletableFuture<Void> raiseStartOffsets(
-            List<StartOffset> offsets, DeleteBefore.Cause cause, RetentionCheck check) {
+            List<StartOffset> planned, DeleteBefore.Cause cause, RetentionCheck check) {
+        var finder = new UnackedTrimLossFinder(state.consumerGroups());
+        var plannedLosses = finder.findLossesBelow(planned, queues::storedStartOffset);
+        // Dead-lettering has a time limit, which a queue that waits for the store would use up.
+        Set<GroupQueueKey> waiting = queuesAwaitingDownload(plannedLosses);
+        List<StartOffset> offsets = without(planned, waiting);
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        var losses =
-                new UnackedTrimLossFinder(state.consumerGroups()).findLossesBelow(offsets, queues::storedStartOffset);
+        var losses = waiting.isEmpty() ? plannedLosses : finder.findLossesBelow(offsets, queues::storedStartOffset);
         return steps.<Void>await(done -> dependencies
                         .preTrimHook()
                         .beforeTrim(losses, gate::isTooFullForDeadLettering, () -> done.complete(null)))
@@ -386,24 +390,43 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     if (hasChangedTopic(offsets) || (cause == DeleteBefore.Cause.SPACE && hasNewlyProtectedTopic())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
-                    return deletions.propose(withoutQueuesAwaitingDownload(offsets, losses), cause);
+                    // If a later message has waited for the store, the other queues may have missed their turn.
+                    Set<GroupQueueKey> spared =
+                            queuesAwaitingDownload(losses).isEmpty() ? Set.of() : unackedQueues(losses);
+                    return deletions.propose(without(offsets, spared), cause);
                 })
                 .thenRun(() -> measure(check));
     }
 
-    /** Omits the queues with a message that was not dead-lettered because the store has not supplied it. A later round tries again. */
-    private List<StartOffset> withoutQueuesAwaitingDownload(
-            List<StartOffset> offsets, Map<GroupQueueKey, Long> losses) {
+    /** Omits the queues. A later round tries them again. */
+    private static List<StartOffset> without(List<StartOffset> offsets, Set<GroupQueueKey> omitted) {
         List<StartOffset> remaining = new ArrayList<>(offsets);
+        for (GroupQueueKey queue : omitted) {
+            remaining.removeIf(start -> start.topicId() == queue.topicId() && start.queueId() == queue.queueId());
+        }
+        return remaining;
+    }
+
+    /** Returns the queues that would still lose an unacknowledged message. */
+    private Set<GroupQueueKey> unackedQueues(Map<GroupQueueKey, Long> losses) {
+        Set<GroupQueueKey> unacked = new HashSet<>();
         losses.forEach((queue, firstRetained) -> {
-            int topicId = queue.topicId();
-            int queueId = queue.queueId();
-            long unacked = state.consumerGroups().nextUnacked(queue, queues.minOffset(topicId, queueId));
-            if (unacked < firstRetained && awaitsDownload(topicId, queueId, unacked)) {
-                remaining.removeIf(start -> start.topicId() == topicId && start.queueId() == queueId);
+            if (firstUnackedOffset(queue) < firstRetained) {
+                unacked.add(queue);
             }
         });
-        return remaining;
+        return unacked;
+    }
+
+    /** Returns the queues whose next message cannot be dead-lettered until the store has supplied it. */
+    private Set<GroupQueueKey> queuesAwaitingDownload(Map<GroupQueueKey, Long> losses) {
+        Set<GroupQueueKey> waiting = unackedQueues(losses);
+        waiting.removeIf(queue -> !awaitsDownload(queue.topicId(), queue.queueId(), firstUnackedOffset(queue)));
+        return waiting;
+    }
+
+    private long firstUnackedOffset(GroupQueueKey queue) {
+        return state.consumerGroups().nextUnacked(queue, queues.minOffset(queue.topicId(), queue.queueId()));
     }
 
     private boolean awaitsDownload(int topicId, int queueId, long offset) {

@@ -325,7 +325,7 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
         return IntStream.range(0, topic.queueCount())
                 .mapToLong(queueId -> {
                     long first = queues.minOffset(topic.topicId(), queueId);
-                    return Math.max(0, queues.offsetAt(topic.topicId(), queueId, millis) - first);
+                    return Math.max(0, queues.estimateOffsetAt(topic.topicId(), queueId, millis) - first);
                 })
                 .sum();
     }

@@ -445,6 +445,23 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return firstOffsetMatching(topicId, queueId, range -> range.timestampMillis() >= timestampMillis);
     }
 
+    /** Like {@link #offsetAt}, but rounds up to the end of an offloaded extent that cannot be read now. */
+    public long estimateOffsetAt(int topicId, int queueId, long timestampMillis) {
+        try {
+            return offsetAt(topicId, queueId, timestampMillis);
+        } catch (CorruptEntryException unreadable) {
+            long lowerBound = reader.searchWithoutDownloads(
+                    topicId,
+                    queueId,
+                    minOffset(topicId, queueId),
+                    maxOffset(topicId, queueId),
+                    range -> range.timestampMillis() >= timestampMillis);
+            return history.offloadedExtentAt(topicId, queueId, lowerBound)
+                    .orElseThrow(() -> unreadable)
+                    .endOffset();
+        }
+    }
+
     /** Returns the first retained offset whose range passes a monotonic test; {@link #maxOffset} if there is none. */
     public long firstOffsetMatching(int topicId, int queueId, Predicate<ConsecutiveMessageRange> passes) {
         return reader.binarySearchOffset(
