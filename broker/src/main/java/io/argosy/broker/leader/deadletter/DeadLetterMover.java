@@ -109,16 +109,23 @@ public final class DeadLetterMover {
         }
     }
 
-    /** @param problem why the message was not moved, or an empty string if it was */
-    public record MoveOutcome(boolean isConcurrentChange, String problem) {
-        static final MoveOutcome MOVED = new MoveOutcome(false, "");
+    /**
+     * @param isUnreadable whether the message could not be read, which says nothing about other messages
+     * @param problem why the message was not moved, or an empty string if it was
+     */
+    public record MoveOutcome(boolean isConcurrentChange, boolean isUnreadable, String problem) {
+        static final MoveOutcome MOVED = new MoveOutcome(false, false, "");
 
         /** Another request has just changed the message, or retention has deleted it. */
         static final MoveOutcome CONCURRENT_CHANGE =
-                new MoveOutcome(true, "another request changed this message concurrently");
+                new MoveOutcome(true, false, "another request changed this message concurrently");
 
         static MoveOutcome failed(String problem) {
-            return new MoveOutcome(false, problem);
+            return new MoveOutcome(false, false, problem);
+        }
+
+        static MoveOutcome unreadable(@Nullable Throwable failure) {
+            return new MoveOutcome(false, true, String.valueOf(failure));
         }
 
         boolean isMoved() {
@@ -238,7 +245,7 @@ public final class DeadLetterMover {
     /** Lets other moves run during a download, so that an outage of the store holds back only the messages that need it. */
     private void awaitDownload(MoveRequest move, FileNotCachedException miss) {
         if (failedDownloadsByMove.getOrDefault(move, 0) >= DownloadRetry.FAILED_DOWNLOADS_MAX) {
-            finish(move, MoveOutcome.failed(miss.toString()));
+            finish(move, MoveOutcome.unreadable(miss));
             return;
         }
         inFlight--;
@@ -310,7 +317,7 @@ public final class DeadLetterMover {
             return;
         }
         if (messages == null) {
-            finishOnLoop(move, String.valueOf(failure));
+            leases.loop().execute(() -> finish(move, MoveOutcome.unreadable(failure)));
             return;
         }
         if (messages.isEmpty() || messages.get(0).offset() != move.offset) {

@@ -12,6 +12,7 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.LeaseRanges.Range;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.message.DeadLetterSplicer;
 import io.argosy.broker.state.message.DeadLetterSplicer.Copy;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -133,13 +134,7 @@ public final class ExpiredMessageMover {
                             : propose(deadLetters.creationCommand(dlqName)))
                     .thenComposeAsync(
                             done -> context.queueMessages()
-                                    .readWithDownloads(
-                                            queue.topicId(),
-                                            queue.queueId(),
-                                            firstOffset,
-                                            span,
-                                            BATCH_BYTES_MAX,
-                                            context.workers()),
+                                    .read(queue.topicId(), queue.queueId(), firstOffset, span, BATCH_BYTES_MAX),
                             context.workers())
                     .thenComposeAsync(this::move, context.workers())
                     .whenComplete((done, failure) -> context.loop().execute(() -> finish(failure)));
@@ -229,6 +224,13 @@ public final class ExpiredMessageMover {
             if (source.active.closed() || updateLeases()) {
                 source.active.wake();
                 enqueue(source);
+                return;
+            }
+            FileNotCachedException miss = FileNotCachedException.in(failure).orElse(null);
+            if (miss != null) {
+                // Other queues continue meanwhile, because the store may be down.
+                var _ = miss.download().thenRunAsync(() -> enqueue(source), context.loop()::execute);
+                startBatches();
                 return;
             }
             long nowNanos = context.loop().nanoTime();

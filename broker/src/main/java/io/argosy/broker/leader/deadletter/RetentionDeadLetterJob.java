@@ -47,7 +47,7 @@ public final class RetentionDeadLetterJob {
     /** The maximum number of moves started at once. Their leases are replicated in one log entry. */
     private static final int BATCH_MAX = 64;
 
-    /** Per consumer group and topic. Avoids trying every message if the dead-letter topic cannot be created. */
+    /** Per consumer group and topic. Avoids trying every message if the dead-letter topic cannot be created. Unreadable messages do not count. */
     private static final int FAILURES_MAX = 10;
 
     /**
@@ -253,7 +253,7 @@ public final class RetentionDeadLetterJob {
             if (outcome.isMoved()) {
                 movedCount++;
             } else if (!outcome.isConcurrentChange()) {
-                failedCount++;
+                failedCount += outcome.isUnreadable() ? 0 : 1;
                 problem = outcome.problem();
             }
             moveBatch();
@@ -267,7 +267,7 @@ public final class RetentionDeadLetterJob {
                         topic.name(),
                         movedCount);
             }
-            if (failedCount > 0) {
+            if (!problem.isEmpty()) {
                 log.warn(
                         "deleting old messages that could not be moved to the dead-letter queue group={} topic={}"
                                 + " reason={}",

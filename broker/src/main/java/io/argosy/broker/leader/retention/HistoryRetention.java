@@ -25,7 +25,6 @@ import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -375,8 +374,9 @@ final class HistoryRetention implements RetentionCheck.Handler {
             List<StartOffset> planned, DeleteBefore.Cause cause, RetentionCheck check) {
         var finder = new UnackedTrimLossFinder(state.consumerGroups());
         var plannedLosses = finder.findLossesBelow(planned, queues::storedStartOffset);
+        var store = new UnackedDownloadCheck(state);
         // Dead-lettering has a time limit, which a queue that waits for the store would use up.
-        Set<GroupQueueKey> waiting = queuesAwaitingDownload(plannedLosses);
+        Set<GroupQueueKey> waiting = store.queuesThatCannotBegin(plannedLosses);
         List<StartOffset> offsets = without(planned, waiting);
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(null);
@@ -390,10 +390,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     if (hasChangedTopic(offsets) || (cause == DeleteBefore.Cause.SPACE && hasNewlyProtectedTopic())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
-                    // If a later message has waited for the store, the other queues may have missed their turn.
-                    Set<GroupQueueKey> spared =
-                            queuesAwaitingDownload(losses).isEmpty() ? Set.of() : unackedQueues(losses);
-                    return deletions.propose(without(offsets, spared), cause);
+                    return deletions.propose(without(offsets, store.queuesToSpare(losses)), cause);
                 })
                 .thenRun(() -> measure(check));
     }
@@ -405,40 +402,6 @@ final class HistoryRetention implements RetentionCheck.Handler {
             remaining.removeIf(start -> start.topicId() == queue.topicId() && start.queueId() == queue.queueId());
         }
         return remaining;
-    }
-
-    /** Returns the queues that would still lose an unacknowledged message. */
-    private Set<GroupQueueKey> unackedQueues(Map<GroupQueueKey, Long> losses) {
-        Set<GroupQueueKey> unacked = new HashSet<>();
-        losses.forEach((queue, firstRetained) -> {
-            if (firstUnackedOffset(queue) < firstRetained) {
-                unacked.add(queue);
-            }
-        });
-        return unacked;
-    }
-
-    /** Returns the queues whose next message cannot be dead-lettered until the store has supplied it. */
-    private Set<GroupQueueKey> queuesAwaitingDownload(Map<GroupQueueKey, Long> losses) {
-        Set<GroupQueueKey> waiting = unackedQueues(losses);
-        waiting.removeIf(queue -> !awaitsDownload(queue.topicId(), queue.queueId(), firstUnackedOffset(queue)));
-        return waiting;
-    }
-
-    private long firstUnackedOffset(GroupQueueKey queue) {
-        return state.consumerGroups().nextUnacked(queue, queues.minOffset(queue.topicId(), queue.queueId()));
-    }
-
-    private boolean awaitsDownload(int topicId, int queueId, long offset) {
-        try {
-            if (state.history().offloadedExtentAt(topicId, queueId, offset).isPresent()) {
-                var _ = queues.historyReader().read(topicId, queueId, offset, offset + 1, 0);
-            }
-            return false;
-        } catch (CorruptEntryException e) {
-            // A missing object must not prevent its own deletion.
-            return e instanceof FileNotCachedException;
-        }
     }
 
     private boolean hasChangedTopic(List<StartOffset> offsets) {

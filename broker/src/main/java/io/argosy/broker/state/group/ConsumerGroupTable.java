@@ -653,6 +653,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .orElse(from);
     }
 
+    /** Returns the lowest delivered and unacknowledged offset at or above the given one, or {@link Long#MAX_VALUE}. */
+    public synchronized long nextLeased(GroupQueueKey queue, long from) {
+        return lookup.findQueue(queue)
+                .map(applied -> applied.progress.nextLeased(from))
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Returns whether {@link #ackLeasedMessage} would succeed. */
     public synchronized boolean hasLease(LeasedMessage settled) {
         return findQueueHoldingLease(settled).isPresent();

@@ -137,6 +137,11 @@ public final class QueueProgress {
         return acked.nextUnacked(from);
     }
 
+    /** Returns the lowest offset with a lease at or above the given one, or {@link Long#MAX_VALUE}. */
+    long nextLeased(long from) {
+        return leases.nextLeased(from);
+    }
+
     public Optional<Lease> lease(long offset) {
         return leases.rangeAt(offset).map(LeaseRanges.Range::lease);
     }
