@@ -133,6 +133,23 @@ final class OffloadedDeadLettersTest {
     }
 
     @Test
+    void deadLettersExpireWithoutADownload() throws Exception {
+        int topicId = createBriefTopic("%DLQ%billing", TopicType.TOPIC_TYPE_NORMAL);
+        producer.send(Message.of("%DLQ%billing", new byte[1]));
+        try (SimpleConsumer consumer = consumer("inspector", "%DLQ%billing")) {
+            receive(consumer, 1);
+        }
+        offload();
+        linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+        group.emptyCache();
+        assertThat(state.queues().hasOffloaded(topicId)).isTrue();
+
+        group.cluster.broker(1).advanceTime(Duration.ofHours(2));
+
+        group.awaitRetention(() -> state.queues().minOffset(topicId, 0) == 1);
+    }
+
+    @Test
     void intactMessagesBehindAMissingObjectAreDeadLettered() throws Exception {
         int topicId = createBriefTopic("jobs", TopicType.TOPIC_TYPE_NORMAL);
         IntStream.range(0, 100).forEach(_ -> producer.send(Message.of("jobs", new byte[1])));

@@ -164,7 +164,7 @@ public final class DeadLetterMover {
     final LeaderSubscriptions term;
     private final Duration retention;
     private final Deque<MoveRequest> queuedMoves = new ArrayDeque<>();
-    private final Map<MoveRequest, Integer> failedDownloadsByMove = new IdentityHashMap<>();
+    private final IdentityHashMap<MoveRequest, Integer> failedDownloadsByMove = new IdentityHashMap<>();
     private final Supplier<WriteGate> gate;
     private final Predicate<Feature> features;
     private int inFlight;

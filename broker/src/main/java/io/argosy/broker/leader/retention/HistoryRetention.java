@@ -390,7 +390,11 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     if (hasChangedTopic(offsets) || (cause == DeleteBefore.Cause.SPACE && hasNewlyProtectedTopic())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
-                    return deletions.propose(without(offsets, store.queuesToSpare(losses)), cause);
+                    // In a full storage, the other queues must free their space, even without dead letters.
+                    Set<GroupQueueKey> spared = gate.isTooFullForDeadLettering()
+                            ? store.queuesThatCannotBegin(losses)
+                            : store.queuesToSpare(losses);
+                    return deletions.propose(without(offsets, spared), cause);
                 })
                 .thenRun(() -> measure(check));
     }

@@ -5,6 +5,7 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.wire.name.ResourceNames;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -24,18 +25,21 @@ record UnackedDownloadCheck(ReplicatedState state) {
 
     /** Call it after the dead-lettering. If any message has waited for the store, all other queues may have missed their turn. */
     Set<GroupQueueKey> queuesToSpare(Map<GroupQueueKey, Long> losses) {
+        Set<GroupQueueKey> affected = queuesWithLoss(losses);
         for (var loss : losses.entrySet()) {
-            if (anyAwaitsDownload(loss.getKey(), loss.getValue())) {
-                return queuesWithLoss(losses);
+            if (affected.contains(loss.getKey()) && anyAwaitsDownload(loss.getKey(), loss.getValue())) {
+                return affected;
             }
         }
         return Set.of();
     }
 
+    /** Omits dead-letter topics, whose messages are not dead-lettered again. */
     private Set<GroupQueueKey> queuesWithLoss(Map<GroupQueueKey, Long> losses) {
         Set<GroupQueueKey> affected = new HashSet<>();
         losses.forEach((queue, firstRetained) -> {
-            if (firstLeasedOffset(queue) < firstRetained) {
+            if (firstLeasedOffset(queue) < firstRetained
+                    && !ResourceNames.isDlqTopic(state.topics().nameOf(queue.topicId()))) {
                 affected.add(queue);
             }
         });
