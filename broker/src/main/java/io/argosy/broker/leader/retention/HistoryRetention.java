@@ -372,6 +372,9 @@ final class HistoryRetention implements RetentionCheck.Handler {
     /** A busy topic at a limit always has more to delete, so a deletion alone requests no further round. */
     private CompletableFuture<Void> raiseStartOffsets(
             List<StartOffset> planned, DeleteBefore.Cause cause, RetentionCheck check) {
+        if (planned.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         var finder = new UnackedTrimLossFinder(state.consumerGroups());
         var plannedLosses = finder.findLossesBelow(planned, queues::storedStartOffset);
         var store = new UnackedDownloadCheck(state);
