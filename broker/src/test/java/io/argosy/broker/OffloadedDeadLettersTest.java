@@ -14,10 +14,8 @@ import io.argosy.client.SimpleConsumer;
 import io.argosy.proto.v1.ChangeBackupRequest.Action;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicType;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,13 +32,14 @@ final class OffloadedDeadLettersTest {
     @TempDir
     private Path directory;
 
+    private UnmountableStore store;
     private OffloadingCluster group;
     private Producer producer;
     private ReplicatedState state;
 
     @BeforeEach
     void start() throws Exception {
-        linkStoreTo(Files.createDirectory(directory.resolve("volume")));
+        store = new UnmountableStore(directory);
         group = new OffloadingCluster(directory, 1);
         assertOk(group.withBackup().change(Action.OFFLOAD_ON));
         producer = group.client.producer().build();
@@ -51,11 +50,6 @@ final class OffloadedDeadLettersTest {
     void stop() {
         producer.close();
         group.close();
-    }
-
-    private void linkStoreTo(Path target) throws IOException {
-        Path link = Files.createSymbolicLink(directory.resolve("link"), target);
-        Files.move(link, directory.resolve("store"), StandardCopyOption.ATOMIC_MOVE);
     }
 
     private int createBriefTopic(String name, TopicType type) throws Exception {
@@ -119,7 +113,7 @@ final class OffloadedDeadLettersTest {
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(state.queues().historyReader().read(stepsId, 0, 1, 2, 0))
                         .isNotNull());
-        linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+        store.unmount();
         state.localHistory().directory().cache().delete(fileOf(stepsId, 2));
         state.queues().historyReader().setCache(group.leader().historyCache());
 
@@ -127,7 +121,7 @@ final class OffloadedDeadLettersTest {
         group.awaitRetention(() -> state.queues().minOffset(unreadId, 0) == 1);
         assertThat(state.queues().minOffset(stepsId, 0)).isLessThan(3);
 
-        linkStoreTo(directory.resolve("volume"));
+        store.mount();
         group.awaitRetention(() -> state.queues().minOffset(stepsId, 0) == 3);
         assertThat(countDeadLetters("billing")).isEqualTo(2);
     }
@@ -140,7 +134,7 @@ final class OffloadedDeadLettersTest {
             receive(consumer, 1);
         }
         offload();
-        linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+        store.unmount();
         group.emptyCache();
         assertThat(state.queues().hasOffloaded(topicId)).isTrue();
 
@@ -159,7 +153,7 @@ final class OffloadedDeadLettersTest {
             receive(consumer, 105);
         }
         String name = fileOf(topicId, 0).toString();
-        try (var files = Files.walk(directory.resolve("volume"))) {
+        try (var files = Files.walk(store.volume())) {
             Files.delete(files.filter(file -> file.getFileName().toString().startsWith(name))
                     .findFirst()
                     .orElseThrow());
@@ -185,7 +179,7 @@ final class OffloadedDeadLettersTest {
         try (SimpleConsumer slow = consumer("slow", "old");
                 SimpleConsumer fast = consumer("fast", "tail")) {
             receive(slow, 8);
-            linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+            store.unmount();
             // The index pages stay in memory, as after an eviction.
             state.localHistory().directory().cache().delete(fileOf(oldId, 0));
             group.cluster.broker(1).advanceTime(Duration.ofHours(2));

@@ -34,7 +34,6 @@ import io.argosy.proto.v1.UndeleteRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,14 +79,13 @@ final class OffloadingClusterTest {
 
     @Test
     void anOutageOfTheStoreDeletesNothingAndIsNoMissingObject() throws Exception {
-        Path volume = Files.createDirectory(directory.resolve("volume"));
-        linkStoreTo(volume);
+        var store = new UnmountableStore(directory);
         try (var group = new OffloadingCluster(directory, 1)) {
             assertOk(group.withBackup().change(Action.OFFLOAD_ON));
             group.send(DISK_BYTES / 2);
             group.awaitOffloaded();
             group.emptyCache();
-            linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+            store.unmount();
             await().alias("the alert needs no reader")
                     .atMost(TIMEOUT)
                     .until(() -> !group.status().getProblem().isEmpty());
@@ -103,7 +101,7 @@ final class OffloadingClusterTest {
                 assertThat(group.leader().state().queues().minOffset(group.topicId(), 0))
                         .isZero();
 
-                linkStoreTo(volume);
+                store.mount();
                 var first = await().atMost(TIMEOUT)
                         .pollInSameThread()
                         .until(() -> consumer.poll(Duration.ofMillis(100)), messages -> !messages.isEmpty());
@@ -116,11 +114,6 @@ final class OffloadingClusterTest {
     }
 
     /** Replaces the store atomically, because the backup recreates a missing directory. */
-    private void linkStoreTo(Path target) throws IOException {
-        Path link = Files.createSymbolicLink(directory.resolve("link"), target);
-        Files.move(link, directory.resolve("store"), StandardCopyOption.ATOMIC_MOVE);
-    }
-
     @Test
     void aMissingObjectNamesItsOffsetsAndATruncationPassesIt() throws Exception {
         try (var group = new OffloadingCluster(directory, 1)) {
@@ -274,8 +267,7 @@ final class OffloadingClusterTest {
 
     @Test
     void anUnacknowledgedMessageOutlastsAnOutageAndIsThenDeadLettered() throws Exception {
-        Path volume = Files.createDirectory(directory.resolve("volume"));
-        linkStoreTo(volume);
+        var store = new UnmountableStore(directory);
         try (var group = new OffloadingCluster(directory, 1);
                 Producer producer = group.client.producer().build()) {
             assertOk(group.withBackup().change(Action.OFFLOAD_ON));
@@ -296,12 +288,12 @@ final class OffloadingClusterTest {
             group.emptyCache();
             ReplicatedState state = group.leader().state();
 
-            linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+            store.unmount();
             group.cluster.broker(1).advanceTime(Duration.ofHours(2));
             await().atMost(TIMEOUT).until(() -> state.queues().minOffset(unreadId, 0) == 1);
             assertThat(state.queues().minOffset(deliveredId, 0)).isZero();
 
-            linkStoreTo(volume);
+            store.mount();
             group.cluster.broker(1).advanceTime(Duration.ofHours(1));
             group.awaitRetention(() -> state.queues().minOffset(deliveredId, 0) == 1);
             int deadLettersId =
@@ -312,7 +304,7 @@ final class OffloadingClusterTest {
 
     @Test
     void movesThatWaitForTheStoreCostOtherTopicsNoDeadLetter() throws Exception {
-        linkStoreTo(Files.createDirectory(directory.resolve("volume")));
+        var store = new UnmountableStore(directory);
         try (var group = new OffloadingCluster(directory, 1);
                 Producer producer = group.client.producer().build()) {
             assertOk(group.withBackup().change(Action.OFFLOAD_ON));
@@ -341,7 +333,7 @@ final class OffloadingClusterTest {
                 group.emptyCache();
                 ReplicatedState state = group.leader().state();
 
-                linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+                store.unmount();
                 group.cluster.broker(1).advanceTime(Duration.ofHours(2));
                 assertThat(consumers.getFirst().receive(1, Duration.ofMinutes(10)))
                         .isEmpty();
@@ -379,7 +371,7 @@ final class OffloadingClusterTest {
 
     @Test
     void retentionCanBeShortenedDuringAnOutage() throws Exception {
-        linkStoreTo(Files.createDirectory(directory.resolve("volume")));
+        var store = new UnmountableStore(directory);
         try (var group = new OffloadingCluster(directory, 1);
                 Producer producer = group.client.producer().build()) {
             assertOk(group.withBackup().change(Action.OFFLOAD_ON));
@@ -390,7 +382,7 @@ final class OffloadingClusterTest {
             group.send(DISK_BYTES / 2);
             group.awaitOffloaded();
             group.emptyCache();
-            linkStoreTo(Files.createFile(directory.resolve("unmounted")));
+            store.unmount();
 
             var response = group.admin()
                     .alterTopic(AlterTopicRequest.newBuilder()

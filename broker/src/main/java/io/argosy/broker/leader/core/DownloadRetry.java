@@ -11,16 +11,10 @@ import java.util.function.Supplier;
  */
 public final class DownloadRetry<T> {
 
-    public static final int FAILED_DOWNLOADS_MAX = 5;
-
-    /** A read of many queues needs many files. The limit ends a read whose files keep evicting each other. */
-    private static final int DOWNLOADS_MAX = 1024;
-
     private final Supplier<? extends CompletableFuture<T>> read;
     private final Executor executor;
     private final CompletableFuture<T> result = new CompletableFuture<>();
-    private int downloadCount;
-    private int failedCount;
+    private final DownloadAttempts downloads = new DownloadAttempts();
 
     private DownloadRetry(Supplier<? extends CompletableFuture<T>> read, Executor executor) {
         this.read = read;
@@ -70,15 +64,14 @@ public final class DownloadRetry<T> {
 
     private void onFailure(Throwable failure) {
         FileNotCachedException miss = FileNotCachedException.in(failure).orElse(null);
-        if (miss == null || failedCount >= FAILED_DOWNLOADS_MAX || downloadCount >= DOWNLOADS_MAX) {
+        if (miss == null || downloads.isExhausted()) {
             result.completeExceptionally(failure);
             return;
         }
         var _ = miss.download()
                 .thenAcceptAsync(
                         succeeded -> {
-                            downloadCount++;
-                            failedCount += succeeded ? 0 : 1;
+                            downloads.add(succeeded);
                             attempt();
                         },
                         executor);

@@ -11,7 +11,7 @@ import static io.argosy.wire.name.DeadLetterProperties.REASON;
 import static io.argosy.wire.name.DeadLetterProperties.REDRIVE_COUNT;
 
 import io.argosy.broker.leader.core.CommandProposer;
-import io.argosy.broker.leader.core.DownloadRetry;
+import io.argosy.broker.leader.core.DownloadAttempts;
 import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
@@ -109,27 +109,36 @@ public final class DeadLetterMover {
         }
     }
 
-    /**
-     * @param isUnreadable whether the message could not be read, which says nothing about other messages
-     * @param problem why the message was not moved, or an empty string if it was
-     */
-    public record MoveOutcome(boolean isConcurrentChange, boolean isUnreadable, String problem) {
-        static final MoveOutcome MOVED = new MoveOutcome(false, false, "");
+    /** @param problem why the message was not moved, or an empty string if it was */
+    public record MoveOutcome(Kind kind, String problem) {
 
-        /** Another request has just changed the message, or retention has deleted it. */
+        public enum Kind {
+            MOVED,
+            /** Another request has just changed the message, or retention has deleted it. */
+            CONCURRENT_CHANGE,
+            /** The message could not be read, which says nothing about other messages. */
+            UNREADABLE,
+            FAILED
+        }
+
+        static final MoveOutcome MOVED = new MoveOutcome(Kind.MOVED, "");
         static final MoveOutcome CONCURRENT_CHANGE =
-                new MoveOutcome(true, false, "another request changed this message concurrently");
+                new MoveOutcome(Kind.CONCURRENT_CHANGE, "another request changed this message concurrently");
 
         static MoveOutcome failed(String problem) {
-            return new MoveOutcome(false, false, problem);
+            return new MoveOutcome(Kind.FAILED, problem);
         }
 
         static MoveOutcome unreadable(@Nullable Throwable failure) {
-            return new MoveOutcome(false, true, String.valueOf(failure));
+            return new MoveOutcome(Kind.UNREADABLE, String.valueOf(failure));
         }
 
         boolean isMoved() {
-            return problem.isEmpty();
+            return kind == Kind.MOVED;
+        }
+
+        boolean isConcurrentChange() {
+            return kind == Kind.CONCURRENT_CHANGE;
         }
     }
 
@@ -164,7 +173,7 @@ public final class DeadLetterMover {
     final LeaderSubscriptions term;
     private final Duration retention;
     private final Deque<MoveRequest> queuedMoves = new ArrayDeque<>();
-    private final IdentityHashMap<MoveRequest, Integer> failedDownloadsByMove = new IdentityHashMap<>();
+    private final IdentityHashMap<MoveRequest, DownloadAttempts> downloadsByMove = new IdentityHashMap<>();
     private final Supplier<WriteGate> gate;
     private final Predicate<Feature> features;
     private int inFlight;
@@ -198,7 +207,7 @@ public final class DeadLetterMover {
         while (inFlight < IN_FLIGHT_MAX && !queuedMoves.isEmpty()) {
             MoveRequest next = queuedMoves.removeFirst();
             if (next.active.closed()) {
-                failedDownloadsByMove.remove(next);
+                downloadsByMove.remove(next);
                 next.onDone.accept(MoveOutcome.failed(LEADER_CHANGED_TEXT));
                 continue; // The next leader will dead-letter this message instead.
             }
@@ -220,7 +229,7 @@ public final class DeadLetterMover {
     /** Retries a move or reports its outcome. Then starts the next queued move. */
     private void finish(MoveRequest move, MoveOutcome outcome) {
         inFlight--;
-        failedDownloadsByMove.remove(move);
+        downloadsByMove.remove(move);
         boolean isSettled = outcome.isMoved() || outcome.isConcurrentChange();
         if (move.mode != MoveMode.TO_DLQ_WITH_RETRY || isSettled || move.active.closed()) {
             move.onDone.accept(outcome);
@@ -244,7 +253,8 @@ public final class DeadLetterMover {
 
     /** Lets other moves run during a download, so that an outage of the store holds back only the messages that need it. */
     private void awaitDownload(MoveRequest move, FileNotCachedException miss) {
-        if (failedDownloadsByMove.getOrDefault(move, 0) >= DownloadRetry.FAILED_DOWNLOADS_MAX) {
+        DownloadAttempts downloads = downloadsByMove.computeIfAbsent(move, _ -> new DownloadAttempts());
+        if (downloads.isExhausted()) {
             finish(move, MoveOutcome.unreadable(miss));
             return;
         }
@@ -252,9 +262,7 @@ public final class DeadLetterMover {
         var _ = miss.download()
                 .thenAcceptAsync(
                         succeeded -> {
-                            if (!succeeded) {
-                                failedDownloadsByMove.merge(move, 1, Integer::sum);
-                            }
+                            downloads.add(succeeded);
                             add(move);
                         },
                         leases.loop()::execute);

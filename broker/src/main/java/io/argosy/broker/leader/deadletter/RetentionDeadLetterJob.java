@@ -10,7 +10,6 @@ import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -144,11 +143,7 @@ public final class RetentionDeadLetterJob {
         Map.Entry<GroupTopicKey, Map<Integer, Long>> group = remainingSubscriptions.removeFirst();
         GroupTopicKey key = group.getKey();
         Runnable onFinished = () -> leases.loop().execute(this::continueIfLeader);
-        // Skip dead-letter topics: their messages are deleted at the end of their retention, and not dead-lettered
-        // again.
-        Optional<TopicView> topic = leases.topics()
-                .topic(key.topicId())
-                .filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
+        Optional<TopicView> topic = leases.topics().topic(key.topicId());
         if (topic.isEmpty()) {
             onFinished.run();
             return;
@@ -250,11 +245,14 @@ public final class RetentionDeadLetterJob {
 
         private void onMoveDone(MoveOutcome outcome) {
             inFlight--;
-            if (outcome.isMoved()) {
-                movedCount++;
-            } else if (!outcome.isConcurrentChange()) {
-                failedCount += outcome.isUnreadable() ? 0 : 1;
-                problem = outcome.problem();
+            switch (outcome.kind()) {
+                case MOVED -> movedCount++;
+                case CONCURRENT_CHANGE -> {}
+                case UNREADABLE -> problem = outcome.problem();
+                case FAILED -> {
+                    failedCount++;
+                    problem = outcome.problem();
+                }
             }
             moveBatch();
         }
@@ -269,8 +267,8 @@ public final class RetentionDeadLetterJob {
             }
             if (!problem.isEmpty()) {
                 log.warn(
-                        "deleting old messages that could not be moved to the dead-letter queue group={} topic={}"
-                                + " reason={}",
+                        "old messages could not be moved to the dead-letter queue; retention deletes them unless they wait"
+                                + " for the backup store group={} topic={} reason={}",
                         active.key.group(),
                         topic.name(),
                         problem);

@@ -375,7 +375,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         if (planned.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        var finder = new UnackedTrimLossFinder(state.consumerGroups());
+        var finder = new UnackedTrimLossFinder(state);
         var plannedLosses = finder.findLossesBelow(planned, queues::storedStartOffset);
         var store = new UnackedDownloadCheck(state);
         // Dead-lettering has a time limit, which a queue that waits for the store would use up.

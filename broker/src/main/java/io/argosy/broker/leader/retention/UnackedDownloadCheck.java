@@ -5,7 +5,6 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.raft.RaftNode.CorruptEntryException;
-import io.argosy.wire.name.ResourceNames;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -13,6 +12,9 @@ import java.util.Set;
 /**
  * Finds the queues whose delivered, unacknowledged messages cannot be dead-lettered until the store has supplied them. A check requests
  * the download. Its argument has the first offset that survives a deletion, for each consumer group and queue.
+ *
+ * <p>The check reads the leases instead of a report of the dead-letter job, because the job skips the messages whose move has already begun,
+ * such as those that have used up their attempts. These moves can wait for the store too.
  */
 record UnackedDownloadCheck(ReplicatedState state) {
 
@@ -34,12 +36,10 @@ record UnackedDownloadCheck(ReplicatedState state) {
         return Set.of();
     }
 
-    /** Omits dead-letter topics, whose messages are not dead-lettered again. */
     private Set<GroupQueueKey> queuesWithLoss(Map<GroupQueueKey, Long> losses) {
         Set<GroupQueueKey> affected = new HashSet<>();
         losses.forEach((queue, firstRetained) -> {
-            if (firstLeasedOffset(queue) < firstRetained
-                    && !ResourceNames.isDlqTopic(state.topics().nameOf(queue.topicId()))) {
+            if (firstLeasedOffset(queue) < firstRetained) {
                 affected.add(queue);
             }
         });

@@ -1,17 +1,20 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.group.ConsumerGroupViews;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.wire.name.ResourceNames;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
  * Finds the queues in which a trim would delete messages that were delivered to a consumer group but not acknowledged.
+ * It omits dead-letter topics, whose messages are not dead-lettered again.
  */
-public record UnackedTrimLossFinder(ConsumerGroupViews groups) {
+public record UnackedTrimLossFinder(ReplicatedState state) {
 
     private record Queue(int topicId, int queueId) {}
 
@@ -31,6 +34,7 @@ public record UnackedTrimLossFinder(ConsumerGroupViews groups) {
 
     /** Returns the first offset that survives, for each affected consumer group and queue. May block on the state store. */
     public Map<GroupQueueKey, Long> findLossesBelow(FirstRetainedOffset survivor) {
+        ConsumerGroupViews groups = state.consumerGroups();
         Map<Queue, Long> staying = new HashMap<>();
         Map<GroupQueueKey, Long> found = new HashMap<>();
         for (String group : groups.groups()) {
@@ -40,7 +44,8 @@ public record UnackedTrimLossFinder(ConsumerGroupViews groups) {
                 long stays = staying.computeIfAbsent(
                         new Queue(view.topicId(), view.queueId()),
                         queue -> survivor.offsetOf(queue.topicId, queue.queueId));
-                if (stays > view.baseOffset()) {
+                if (stays > view.baseOffset()
+                        && !ResourceNames.isDlqTopic(state.topics().nameOf(view.topicId()))) {
                     found.put(new GroupQueueKey(group, view.topicId(), view.queueId()), stays);
                 }
             }

@@ -51,7 +51,7 @@ final class SavedMessageReleaser {
         this.proposer = proposer;
         this.queues = state.queues();
         this.savedMessageTable = state.savedMessages();
-        this.unackedLossFinder = new UnackedTrimLossFinder(state.consumerGroups());
+        this.unackedLossFinder = new UnackedTrimLossFinder(state);
         this.preTrimHook = preTrimHook;
         this.logIsFull = logIsFull;
         this.workers = workers;

@@ -131,7 +131,7 @@ public final class SavingRetention implements RetentionCheck.Handler {
             return CompletableFuture.completedFuture(false);
         }
         CompletableFuture<Boolean> trimmed = new CompletableFuture<>();
-        var losses = new UnackedTrimLossFinder(dependencies.state().consumerGroups())
+        var losses = new UnackedTrimLossFinder(dependencies.state())
                 .findLossesBelow((topicId, queueId) ->
                         queues.minOffsetAfterTrim(topicId, queueId, upToIndex, check.nowMillis()));
         dependencies.preTrimHook().beforeTrim(losses, gate::isTooFullForDeadLettering, () -> {

@@ -440,15 +440,18 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                                         + request.lane.brokerGroup + " does not support named producers; upgrade it")));
             } else if (status.getCode() == Code.OK) {
                 request.finishSend(send, () -> send.onStored(producerCallbacks, entry));
-            } else if (StatusCodeClassifier.isRetryable(status.getCode()) && retryDeadlineNanos(send, now) - now > 0) {
-                send.maybeStored |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
-                request.sendsToRetry.add(send);
             } else {
                 ArgosyException failure = failures.computeIfAbsent(
                         status,
                         each -> producerCallbacks.toException(
                                 StatusCodeClassifier.toCallFailure(each, describeRequest(request))));
-                rerouteOrFail(request, send, failure);
+                if (StatusCodeClassifier.isRetryable(status.getCode()) && retryDeadlineNanos(send, now) - now > 0) {
+                    recordFailedAttempt(failure);
+                    send.maybeStored |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
+                    request.sendsToRetry.add(send);
+                } else {
+                    rerouteOrFail(request, send, failure);
+                }
             }
         }
         refreshStaleRouteAndComplete(request);
