@@ -49,6 +49,20 @@ final class RetrySkippingTest extends GrowingCluster {
         assertThat(runForJsonField("group seek billing orders --to-latest", "skippedRetries"))
                 .isEqualTo("8");
 
+        // A paused consumer keeps committing the offset that it had before the reset.
+        call(
+                "g1",
+                RequestCode.COMMIT_OFFSET,
+                "",
+                "consumerGroup",
+                "billing",
+                "topic",
+                "%RETRY%billing",
+                "queueId",
+                "0",
+                "commitOffset",
+                "0");
+        commit("g1", "billing", "refunds", 0, 0);
         assertThat(dueRetries("g1", "billing")).containsExactly("g1-refunds-0-a");
         assertThat(dueRetries("g2", "billing")).isEmpty();
         assertThat(runForJson("timer list %RETRY%billing").get("items")).hasSize(1);

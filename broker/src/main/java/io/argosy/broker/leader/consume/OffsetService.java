@@ -79,11 +79,15 @@ record OffsetService(
      * group's progress. Other members of the group may acknowledge single messages, and their position in the queue is
      * stored separately. If so, the change moves that position to the committed offset too.
      *
-     * <p>An operator's offset reset also sets that position, so a commit below it must be a reset itself.
+     * <p>An operator's offset reset also sets that position, so a commit below it must be a reset itself. In the consumer
+     * group's own retry topic, the position passes skipped retries without the consumer's knowledge, so it never goes back.
      */
     private ProgressChange progressChangeForRemotingCommit(GroupQueueKey queue, long offset) {
         QueueProgress progress = progressOf(queue);
         long position = progress.hasStartOffset() ? progress.resumeOffset().orElseThrow() : progress.baseOffset();
+        if (offset < position && topicOf(queue).name().equals(ResourceNames.RETRY_PREFIX + queue.group())) {
+            return new ProgressChange.PullCommitted(offset);
+        }
         if (offset < position) {
             return new ProgressChange.OffsetReset(offset, progress.minValidReceiptNonce());
         }
@@ -119,7 +123,9 @@ record OffsetService(
         }
         shared.replicator().enqueue(queue, change);
         GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
-        if (!(change instanceof ProgressChange.PullCommitted) && shared.term().isLoaded(key)) {
+        if (shared.term().isLoaded(key)
+                && (!(change instanceof ProgressChange.PullCommitted)
+                        || !shared.groups().hasLeasingConsumers(key))) {
             // Reload the consumer group's in-memory delivery state. Members that acknowledge single messages then also
             // continue at the committed offset.
             shared.term().reopen(key);
@@ -147,12 +153,11 @@ record OffsetService(
             restoreGuard.onResumed(context, queue);
         }
         ConsumerGroupTable groupTable = shared.dependencies().groupTable();
-        OptionalLong offset = remoting
-                ? groupTable
-                        .copyProgress(queue)
-                        .map(QueueProgress::resumeOffset)
-                        .orElse(OptionalLong.empty())
-                : groupTable.pullOffset(queue);
+        // A pull consumer's own commit applies even if it has not moved the consumers that acknowledge single messages.
+        OptionalLong offset = remoting ? OptionalLong.empty() : groupTable.pullOffset(queue);
+        if (offset.isEmpty()) {
+            offset = progressOf(queue).resumeOffset();
+        }
         if (offset.isEmpty() && remoting) {
             offset = startOffsets.earliestStartOffset(queue);
         }

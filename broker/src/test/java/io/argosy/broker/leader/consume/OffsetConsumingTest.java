@@ -295,6 +295,20 @@ class OffsetConsumingTest {
         assertThat(lag()).isEqualTo(1);
     }
 
+    @Test
+    void pullAndSimpleConsumersContinueAtEachOthersPosition() {
+        leader.publish(0, 1);
+        String handle =
+                leader.call("simple", ConsumingFixture.receiveRequest("g")).handle(0);
+        assertThat(leader.ackCode("g", handle)).isEqualTo(Code.OK);
+        leader.publish(0, 3);
+
+        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(1);
+        commit(Protocol.PULL, 0, 3);
+
+        assertThat(leader.call("push", ConsumingFixture.pushRequest("g")).ids()).containsExactly("M0-3");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "PULL, SEEK, true", "PULL, SKIP, true", "PULL, SEEK, false", "PULL, SKIP, false",
