@@ -304,6 +304,19 @@ class RemotingMessagesTest {
     }
 
     @Test
+    void messageFromADeadLetterQueueIsRetriedBeyondTheLastAttempt() throws Exception {
+        requireSuccess(sendRetryCopy(client, "loopers", "bad", 1, 0, Map.of("RETRY_TOPIC", "tasks")));
+
+        requireSuccess(sendBack("loopers", pull("%DLQ%loopers", 0), Map.of("maxReconsumeTimes", "0")));
+        requireSuccess(sendBack("loopers", awaitRetry("loopers", 0), Map.of("maxReconsumeTimes", "0")));
+        awaitRetry("loopers", 1);
+        requireSuccess(sendRetryCopy(client, "loopers", "orderly", 5, 0, Map.of("RETRY_TOPIC", "%DLQ%loopers")));
+
+        assertThat(awaitRetry("loopers", 2).body()).isEqualTo("orderly");
+        assertThat(tryPull("%DLQ%loopers", 1).messages()).isEmpty();
+    }
+
+    @Test
     void deadLetterMessagesCountTowardsTheQuotaForIncomingBytes() throws Exception {
         try (RemotingSocket limited = new RemotingSocket(followerPort, "limited", SECRET)) {
             requireSuccess(sendRetryCopy(limited, "flooders", "x".repeat(500_000), 1, 0, Map.of()));

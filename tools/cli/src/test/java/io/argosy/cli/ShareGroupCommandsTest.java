@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
@@ -129,6 +130,36 @@ final class ShareGroupCommandsTest extends GrowingCluster {
         }
         // A waiting fetch of the share consumer can take the second attempt before it closes.
         assertThat(pushed).singleElement().isIn("held 2", "held 3");
+    }
+
+    @Test
+    void redriveToTheGroupIsRejectedAfterItHasChangedToKafkaConsumers() throws Exception {
+        createTopic("changed --queues 2 --groups 2");
+        runOk("g1", "group create changed --from earliest");
+        runOk("g1", "produce changed -m job");
+        try (var consumer = subscribe("changed")) {
+            decide(consumer, pollOne(consumer), AcknowledgeType.REJECT);
+        }
+        awaitCommand()
+                .untilAsserted(
+                        () -> runOk("g1", "dlq redrive changed --dry-run").assertOutContains(" 1 "));
+        Map<String, Object> settings = Map.of(
+                "bootstrap.servers",
+                        brokers.values().iterator().next().clientAddress().toString(),
+                "group.id", "changed",
+                "group.protocol", "consumer");
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of("changed"));
+            awaitCommand()
+                    .pollInSameThread()
+                    .until(() -> consumer.poll(POLL).isEmpty()
+                            && consumer.assignment().size() == 2);
+
+            run("g1", "dlq redrive changed --only-this-group")
+                    .assertErrContains("has Kafka consumers", "omit --only-this-group");
+
+            runOk("g1", "dlq redrive changed").assertOutContains("redrove 1 ");
+        }
     }
 
     private KafkaShareConsumer<String, String> subscribe(String name) {

@@ -7,6 +7,7 @@ import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.DeadLetterProperties;
@@ -57,8 +58,12 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 .scanWithDownloads(topicId, queueId, filter, start, ends.get(queueId), PAGE_SIZE, BYTES_MAX)
                 .whenComplete((sight, failure) -> {
                     if (sight == null) {
-                        callback.accept(
-                                new DeadLetterPage(true, List.of(), from, ends, "they cannot be read now: " + failure));
+                        callback.accept(new DeadLetterPage(
+                                true,
+                                List.of(),
+                                from,
+                                ends,
+                                "they cannot be read now: " + FileNotCachedException.describe(failure)));
                         return;
                     }
                     List<DeadLetterRef> deadLetters = sight.matches().stream()

@@ -130,7 +130,7 @@ public final class DeadLetterMover {
         }
 
         static MoveOutcome unreadable(@Nullable Throwable failure) {
-            return new MoveOutcome(Kind.UNREADABLE, String.valueOf(failure));
+            return new MoveOutcome(Kind.UNREADABLE, FileNotCachedException.describe(failure));
         }
 
         boolean isMoved() {
@@ -359,7 +359,11 @@ public final class DeadLetterMover {
             }
             Optional<String> rejection = move.mode.isRedrive()
                     ? move.guard
-                            .problem(topic.get().name())
+                            .problem(
+                                    topic.get().name(),
+                                    isForOneGroup(move, message)
+                                            || ResourceNames.isRetryTopic(
+                                                    topic.get().name()))
                             .or(() -> gate().redriveRejectionReason(move.queue.topicId(), topic.get()))
                     : gate().deadLetterRejectionReason(
                                     topic.get(), leases.topics().nameOf(move.queue.topicId()));
@@ -467,12 +471,16 @@ public final class DeadLetterMover {
     /** Removes the dead-letter properties, and increments the redrive count. A non-numeric count is treated as 0. */
     private ConditionalEnqueue redriveCommand(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
         int queueId = redriveQueueOf(origin, deadLetter);
-        // In RocketMQ, an imported message was for one consumer group, whose consumers could also forge its origin.
-        boolean isForOneGroup = move.mode == MoveMode.REDRIVE_TO_GROUP || isImported(deadLetter);
+        boolean isForOneGroup = isForOneGroup(move, deadLetter);
         deadLetter.putProperty(REDRIVE_COUNT, Integer.toString(numericProperty(deadLetter, REDRIVE_COUNT) + 1));
         DeadLetterProperties.PROPERTIES_REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
         deadLetter.markRedriven(origin.name());
         return enqueueCommand(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter, isForOneGroup);
+    }
+
+    /** In RocketMQ, an imported message was for one consumer group, whose consumers could also forge its origin. */
+    private boolean isForOneGroup(MoveRequest move, EditableMessage deadLetter) {
+        return move.mode == MoveMode.REDRIVE_TO_GROUP || isImported(deadLetter);
     }
 
     /** Returns whether a migration has copied the dead-letter message from RocketMQ, which records no origin queue. */

@@ -54,9 +54,10 @@ public interface DeadLetterOperations {
     interface RedriveGuard {
 
         /** A guard that allows dead-letter messages to be re-published to any topic. */
-        RedriveGuard NONE = topic -> Optional.empty();
+        RedriveGuard NONE = (topic, isForOneGroup) -> Optional.empty();
 
-        Optional<String> problem(String originTopic);
+        /** @param isForOneGroup whether only the consumer group that dead-lettered the message would receive it */
+        Optional<String> problem(String originTopic, boolean isForOneGroup);
     }
 
     /**

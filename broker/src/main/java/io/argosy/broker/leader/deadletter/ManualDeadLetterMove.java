@@ -11,6 +11,7 @@ import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.server.session.ClientKey;
@@ -113,7 +114,7 @@ public final class ManualDeadLetterMove {
 
     private void onMessageRead(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
         if (messages == null) {
-            fail(MoveStatus.REFUSED, "the message cannot be read now: " + failure);
+            fail(MoveStatus.REFUSED, "the message cannot be read now: " + FileNotCachedException.describe(failure));
             return;
         }
         if (messages.isEmpty() || messages.get(0).offset() != offset) {
@@ -126,7 +127,9 @@ public final class ManualDeadLetterMove {
             return;
         }
         if (messages.get(0).isLost()) {
-            fail(MoveStatus.NOT_FOUND, "the message was lost in a damaged backup");
+            fail(
+                    MoveStatus.NOT_FOUND,
+                    "the offset has no message: its transaction was aborted, an import skipped it, or a damaged backup lost it");
             return;
         }
         try {

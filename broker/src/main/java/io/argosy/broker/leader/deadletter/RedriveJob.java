@@ -79,7 +79,8 @@ public final class RedriveJob {
         Optional<String> rejection = letters.stream()
                 .map(DeadLetterRef::originTopic)
                 .distinct()
-                .filter(origin -> options.guard().problem(origin).isEmpty())
+                .filter(origin ->
+                        options.guard().problem(origin, options.onlyThisGroup()).isEmpty())
                 .flatMap(origin -> compactionProblem(origin).stream())
                 .findFirst();
         if (topic.isEmpty() || letters.isEmpty() || rejection.isPresent()) {
@@ -178,7 +179,8 @@ public final class RedriveJob {
                         lease.get(),
                         "",
                         options.onlyThisGroup() ? MoveMode.REDRIVE_TO_GROUP : MoveMode.REDRIVE,
-                        origin -> options.guard().problem(origin).or(() -> compactionProblem(origin)),
+                        (origin, isForOneGroup) ->
+                                options.guard().problem(origin, isForOneGroup).or(() -> compactionProblem(origin)),
                         outcome -> onMoveDone(active, topic, lane, outcome)));
                 return;
             }

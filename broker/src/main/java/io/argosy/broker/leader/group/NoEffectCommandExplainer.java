@@ -8,6 +8,7 @@ import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.protocol.ClientBehavior;
 import java.util.List;
@@ -112,6 +113,16 @@ public final class NoEffectCommandExplainer {
     public Optional<String> explainIneffectivePause(String group) {
         return groups.usesKafkaConsumers(group)
                 ? Optional.of(explainIgnoredByKafka(group, "a pause: stop them, or call pause() in the application"))
+                : Optional.empty();
+    }
+
+    /** Returns why the consumers would miss a message that is redriven only to their consumer group, if so. */
+    public Optional<String> explainIneffectiveRedriveToGroup(String group) {
+        return groups.usesKafkaConsumers(group)
+                ? Optional.of(explainIgnoredByKafka(
+                        group,
+                        "messages that are redriven to one consumer group only: omit --only-this-group, or let them read topic "
+                                + ResourceNames.DEAD_LETTER_PREFIX + group))
                 : Optional.empty();
     }
 

@@ -103,15 +103,22 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                     "at most " + BATCH_MAX + " dead-letter messages can be redriven in one request"));
             return;
         }
-        RedriveOptions options = new RedriveOptions(onlyThisGroup, redriveGuard(AdminCaller.current()));
+        RedriveOptions options =
+                new RedriveOptions(onlyThisGroup, redriveGuard(AdminCaller.current(), request.getGroup()));
         call.runOnLeader(() -> redriveLocally(request, filter.get(), options, call));
     }
 
     /** The caller must be allowed to publish to a message's original topic, because a redrive appends to it. */
-    private RedriveGuard redriveGuard(AdminCaller operator) {
-        return topic -> !operator.isUser() || dependencies.authorizer().mayWrite(operator.user(), topic)
-                ? Optional.empty()
-                : Optional.of(operator.denialText(AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, topic)));
+    private RedriveGuard redriveGuard(AdminCaller operator, String group) {
+        return (topic, isForOneGroup) -> {
+            if (operator.isUser() && !dependencies.authorizer().mayWrite(operator.user(), topic)) {
+                return Optional.of(
+                        operator.denialText(AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, topic)));
+            }
+            return isForOneGroup
+                    ? dependencies.leader().noEffectExplainer().explainIneffectiveRedriveToGroup(group)
+                    : Optional.empty();
+        };
     }
 
     private void redriveLocally(

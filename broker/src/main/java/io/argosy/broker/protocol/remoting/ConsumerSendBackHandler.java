@@ -47,6 +47,9 @@ record ConsumerSendBackHandler(
     /** The RocketMQ delay level of a failed message's first retry. Level 3 is 10 seconds by default. */
     private static final int FIRST_DELAY_LEVEL = 3;
 
+    /** Marks the retries of a message that was read from a dead-letter queue, whose name is the value. */
+    private static final String SOURCE_DLQ_PROPERTY = "RETRY_DLQ";
+
     void sendBack(RemotingRequest request) {
         String group = request.stringField("group");
         long position = request.longField("offset");
@@ -106,12 +109,18 @@ record ConsumerSendBackHandler(
             return false;
         }
         long attempts = failedAttempts(sent);
-        if (attempts <= retriesMax) {
+        if (attempts <= retriesMax || wasReadFromDlq(sent)) {
             return false;
         }
         String group = sent.topic().substring(ResourceNames.RETRY_PREFIX.length());
         moveToDeadLetterQueue(request, group, sent.topic(), message, (int) attempts, lastAttemptFailedText(attempts));
         return true;
+    }
+
+    /** A consumer that copies a message itself names the topic from which it has read the message. */
+    private static boolean wasReadFromDlq(RemotingMessageCodec.SentMessage copy) {
+        return copy.properties().containsKey(SOURCE_DLQ_PROPERTY)
+                || ResourceNames.isDlqTopic(copy.properties().getOrDefault(RemotingProperties.RETRY_TOPIC, ""));
     }
 
     /**
@@ -143,7 +152,10 @@ record ConsumerSendBackHandler(
                 part,
                 RemotingProperties.ORIGIN_MESSAGE_ID,
                 message.getSystemProperties().getMessageId());
-        if (level < 0 || own.getReconsumeTimes() >= retries) {
+        // A consumer of its own dead-letter queue would otherwise receive a new copy at once, without end.
+        boolean wasReadFromDlq = own.getPropertiesList().stream()
+                .anyMatch(property -> property.getName().equals(SOURCE_DLQ_PROPERTY));
+        if (!wasReadFromDlq && (level < 0 || own.getReconsumeTimes() >= retries)) {
             int attempts = part.getReconsumeTimes();
             String reason = level < 0 ? "its consumer did not want it again" : lastAttemptFailedText(attempts);
             Message last = RemotingMessageProperties.set(message.toBuilder(), part.build())
@@ -182,10 +194,14 @@ record ConsumerSendBackHandler(
                 .clearOriginUnknown()
                 .clearProperties();
         part.getPropertiesList().stream()
+                .filter(property -> !property.getName().equals(SOURCE_DLQ_PROPERTY))
                 .filter(property -> !property.getName().equals(RemotingProperties.RETRY_TOPIC)
                         || ResourceNames.isDlqTopic(location.topic()))
                 .forEach(changed::addProperties);
         addPropertyIfAbsent(changed, RemotingProperties.RETRY_TOPIC, location.topic());
+        if (ResourceNames.isDlqTopic(location.topic())) {
+            addPropertyIfAbsent(changed, SOURCE_DLQ_PROPERTY, location.topic());
+        }
         return changed.build();
     }
 

@@ -27,6 +27,11 @@ public final class FileNotCachedException extends CorruptEntryException {
         return download.copy();
     }
 
+    /** Returns the text of a failed read for an operator: without class names if it lacks an offloaded file. */
+    public static String describe(@Nullable Throwable failure) {
+        return in(failure).map(Throwable::getMessage).orElseGet(() -> String.valueOf(failure));
+    }
+
     /** Returns the exception that a failure is or wraps. */
     public static Optional<FileNotCachedException> in(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -533,7 +533,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
                 .toList();
         List<RedriveResult> responses = new ArrayList<>();
         DeadLetterOperations.RedriveGuard nacking =
-                topic -> topic.equals("own") ? Optional.empty() : Optional.of("no right to " + topic);
+                (topic, isForOneGroup) -> topic.equals("own") ? Optional.empty() : Optional.of("no right to " + topic);
 
         consumeService.deadLetters().redrive("g", deadLetters, new RedriveOptions(false, nacking), responses::add);
         loop.runUntilIdle();

@@ -116,7 +116,8 @@ final class RedriveOrderTest extends ConsumerGroupFixture {
     void failedMoveKeepsTheLaterMessagesOfItsQueueUntilTheNextRedrive() {
         List<DeadLetterRef> deadLetters = createDeadLetters(Format.KAFKA);
         int[] checks = {0};
-        RedriveGuard failsOnce = topic -> ++checks[0] == 4 ? Optional.of("rejected") : Optional.empty();
+        RedriveGuard failsOnce =
+                (topic, isForOneGroup) -> ++checks[0] == 4 ? Optional.of("rejected") : Optional.empty();
         consumeService.deadLetters().redrive("g", deadLetters, new RedriveOptions(false, failsOnce), results::add);
         runWorkersUntil(() -> !results.isEmpty());
         assertThat(results).extracting(RedriveResult::problem).containsExactly("rejected");
