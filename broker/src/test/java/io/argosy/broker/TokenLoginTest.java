@@ -465,7 +465,7 @@ final class TokenLoginTest {
 
             assertThatThrownBy(() -> producer.send(Message.of(TOPIC, new byte[1])))
                     .hasMessageContaining("no login rule matches");
-            assertThat(longPoll.next().getStatus().getMessage()).endsWith("the token is no longer valid");
+            assertThat(longPoll.next().getStatus().getMessage()).endsWith("the credential is no longer valid");
             assertThat(kafka.isClosedByBroker()).isTrue();
             await().pollInSameThread()
                     .untilAsserted(() -> assertThatThrownBy(() -> consumer.poll(Duration.ofMillis(50)))

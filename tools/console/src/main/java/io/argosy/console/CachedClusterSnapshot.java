@@ -19,6 +19,7 @@ import io.argosy.client.ClusterDescription;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
@@ -114,10 +115,14 @@ record CachedClusterSnapshot(
      *
      * @param seen the cluster status as queried by that user
      * @param seenTopics the topic listing as queried by that user
+     * @param seenGroups the consumer group listing as queried by that user, by name
      * @param unseen the broker groups that the user's listings lack
      */
     CachedClusterSnapshot restrictedTo(
-            Status seen, List<ListTopics.Row> seenTopics, Set<String> groupNames, MissingData unseen) {
+            Status seen,
+            List<ListTopics.Row> seenTopics,
+            Map<String, List<GroupStatsSample>> seenGroups,
+            MissingData unseen) {
         Set<String> topicNames =
                 seenTopics.stream().map(row -> row.topic().name()).collect(Collectors.toSet());
         return new CachedClusterSnapshot(
@@ -128,7 +133,8 @@ record CachedClusterSnapshot(
                         .toList(),
                 LogUsage.of(seenTopics),
                 groups.stream()
-                        .filter(group -> groupNames.contains(group.name()))
+                        .filter(group -> seenGroups.containsKey(group.name()))
+                        .map(group -> group.redactedLike(seenGroups.getOrDefault(group.name(), List.of())))
                         .toList(),
                 deadLetters.stream()
                         .filter(totals -> topicNames.contains(ResourceNames.DEAD_LETTER_PREFIX + totals.group()))
@@ -244,6 +250,31 @@ record CachedClusterSnapshot(
 
         List<String> brokerGroups() {
             return rows.stream().map(GroupStatsSample::brokerGroup).toList();
+        }
+
+        /** Returns the consumer group without the names of the topics that the brokers hide in a user's samples of it. */
+        GroupSummary redactedLike(List<GroupStatsSample> seenRows) {
+            List<String> seenTopics = seenRows.stream()
+                    .flatMap(row -> row.figures().getTopicsList().stream())
+                    .distinct()
+                    .toList();
+            if (seenTopics.containsAll(topics)) {
+                return this;
+            }
+            return new GroupSummary(
+                    GroupMeasurements.of(name(), AggregatedGroupStats.of(seenRows))
+                            .withRates(
+                                    measurements.consumeRate(),
+                                    measurements.arrivalRate(),
+                                    measurements.measuredSeconds()),
+                    allBrokerGroupsResponded,
+                    seenRows,
+                    topicRates.stream()
+                            .filter(rates -> seenTopics.contains(rates.topic()))
+                            .toList(),
+                    deadLetters,
+                    seenTopics,
+                    history);
         }
 
         /** Returns the consumer group with its state and statistics limited to one topic. */

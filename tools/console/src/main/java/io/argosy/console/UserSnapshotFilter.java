@@ -7,7 +7,7 @@ import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.console.CachedClusterSnapshot.Status;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -19,7 +19,11 @@ import java.util.stream.Collectors;
  */
 final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
 
-    private record Visible(Status status, List<ListTopics.Row> topics, Set<String> groupNames, MissingData missing) {}
+    private record Visible(
+            Status status,
+            List<ListTopics.Row> topics,
+            Map<String, List<GroupStatsSample>> groups,
+            MissingData missing) {}
 
     private final ClusterPoller poller;
     private final CachedQuery<Visible> visible;
@@ -38,11 +42,11 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
         }
         if (all.clusterDown()) {
             // No broker is available to check the user's permissions, so show nothing.
-            return all.restrictedTo(Status.HIDDEN, List.of(), Set.of(), MissingData.NONE);
+            return all.restrictedTo(Status.HIDDEN, List.of(), Map.of(), MissingData.NONE);
         }
         try {
             Visible own = visible.get();
-            return all.restrictedTo(own.status, own.topics, own.groupNames, own.missing);
+            return all.restrictedTo(own.status, own.topics, own.groups, own.missing);
         } catch (CommandFailure e) {
             return CachedClusterSnapshot.EMPTY.withStaleReason(e.getMessage(), false);
         }
@@ -56,15 +60,14 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
         List<ListTopics.Row> topics = queries.report(new ListTopics()).items().stream()
                 .filter(row -> !outdated.contains(row.brokerGroup()))
                 .toList();
-        Set<String> groupNames = queries.report(new ListGroups()).items().stream()
+        Map<String, List<GroupStatsSample>> groups = queries.report(new ListGroups()).items().stream()
                 .filter(row -> !outdated.contains(row.brokerGroup()))
-                .map(GroupStatsSample::name)
-                .collect(Collectors.toSet());
+                .collect(Collectors.groupingBy(GroupStatsSample::name));
         MissingData missing = queries.missing();
         for (String name : outdated) {
             missing = missing.plus(new MissingData(
                     List.of(name), "warning: broker group " + name + " was skipped: its permissions are outdated"));
         }
-        return new Visible(status, topics, groupNames, missing);
+        return new Visible(status, topics, groups, missing);
     }
 }

@@ -17,6 +17,7 @@ import io.argosy.proto.v1.User;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.remoting.RemotingAccessControl;
 import io.argosy.server.remoting.RemotingAuditLog;
+import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingSignature;
 import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
 import io.argosy.wire.access.AccessPermission;
@@ -281,6 +282,14 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     @Override
+    public boolean acceptsCertificate(ClientConnection connection) {
+        AuthenticationResult identity = identify(connection);
+        AccessTable now = table;
+        return identity.isAuthenticated()
+                || (!identity.isBlocked() && (now.isAccessControlOff() || now.isAuthorizationLogOnly()));
+    }
+
+    @Override
     public boolean routeQueriesRequirePermission() {
         return !table.isAccessControlOff();
     }
@@ -324,6 +333,12 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     @Override
     public RemotingAuditLog auditLog() {
         return missingPermissionTracker.auditor()::recordRemotingEvent;
+    }
+
+    @Override
+    public boolean authorizeRead(RemotingRequest request, String topic) {
+        var identity = request.user.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(request.user, "");
+        return allows(new Session("", identity, request.clientAddress()), Action.SUBSCRIBE, Resource.TOPIC, topic);
     }
 
     @Override

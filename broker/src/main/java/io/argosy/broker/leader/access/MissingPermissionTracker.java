@@ -6,6 +6,7 @@ import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.HostPortFormat;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -34,8 +35,11 @@ public final class MissingPermissionTracker {
     /** Counted from the last occurrence. Long enough to catch a client that runs only weekly. */
     private static final Duration RETENTION = Duration.ofDays(8);
 
-    /** The maximum length of a recorded client ID or resource name, both of which the client chooses. */
+    /** The maximum length of a recorded client ID or invalid resource name, both of which the client chooses. */
     private static final int CHARS_MAX = 127;
+
+    /** The size of the longest valid name, that of a transactional ID. A grant needs the whole name. */
+    private static final int NAME_BYTES_MAX = 1024;
 
     /**
      * A permission that a user's clients needed but did not have.
@@ -110,8 +114,11 @@ public final class MissingPermissionTracker {
     }
 
     private void add(Caller caller, AccessPermission wanted, boolean onlyRoute) {
-        var permission = new AccessPermission(
-                wanted.action(), wanted.resource(), truncate(wanted.name()), wanted.isPrefixMatch());
+        boolean isTooLong = wanted.name().getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX;
+        AccessPermission permission = isTooLong
+                ? new AccessPermission(
+                        wanted.action(), wanted.resource(), truncate(wanted.name()), wanted.isPrefixMatch())
+                : wanted;
         MissingPermission use = new MissingPermission(
                 caller.identity(),
                 permission,

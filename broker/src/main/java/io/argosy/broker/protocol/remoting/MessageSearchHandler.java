@@ -95,7 +95,7 @@ record MessageSearchHandler(
 
     private String requireReadable(RemotingRequest request, String topic) {
         String full = request.namespacedName(traces.resolve(request, topic));
-        if (!accessControl.mayRead(request.user, full)) {
+        if (!accessControl.authorizeRead(request, full)) {
             String reason = "user '" + request.user + "' lacks the permission to "
                     + AccessPermission.forAction(
                             AccessPermission.Action.SUBSCRIBE, AccessPermission.Resource.TOPIC, full);

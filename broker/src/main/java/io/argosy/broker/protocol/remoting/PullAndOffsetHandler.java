@@ -208,6 +208,11 @@ final class PullAndOffsetHandler {
     }
 
     private void onPulled(RemotingRequest request, String topic, long requested, PullResult result) {
+        if (!result.messages().isEmpty() && !request.hasValidCredential()) {
+            // The client's next pull gets the reason, or is served as anonymous.
+            respond(request, RemotingResponseCode.NO_MESSAGE, requested);
+            return;
+        }
         long next = result.nextOffset();
         List<ByteString> messages = new ArrayList<>();
         ResponseDecompressor bodies = new ResponseDecompressor(request);

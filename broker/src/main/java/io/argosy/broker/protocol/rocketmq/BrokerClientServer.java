@@ -221,7 +221,7 @@ public final class BrokerClientServer implements AutoCloseable {
                 .toList();
     }
 
-    /** Ends the long polls whose token is no longer valid. Call it about twice a second. */
+    /** Ends the long polls whose credential is no longer valid. Call it about twice a second. */
     public void endRevokedReceiveCalls() {
         router.endRevokedReceiveCalls();
     }

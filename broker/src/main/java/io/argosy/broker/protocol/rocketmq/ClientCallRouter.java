@@ -40,8 +40,6 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     /** By authenticated user, so that one user's backlog or quota does not cause rejections for another. */
     private final ConcurrentHashMap<String, SendBacklogLimiter> sendLimiters = new ConcurrentHashMap<>();
 
-    private volatile boolean hasServedTokens;
-
     ClientCallRouter(
             BrokerServices services,
             BrokerClientServer.Dependencies dependencies,
@@ -105,23 +103,19 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                             UserQuotaRegistry.REJECT_DELAY_NANOS, () -> call.respond(ErrorStatusMapper.of(rejection)));
             return;
         }
-        if (!hasServedTokens && identity.token().isPresent()) {
-            hasServedTokens = true;
-        }
         dispatcher(connection).accept(call, identity, method);
     }
 
-    /** Ends the long polls whose token has expired or lost its login rule. The leader knows only their user. */
+    /** Ends the long polls whose secret, certificate or token no longer identifies their user. The leader knows only that user. */
     void endRevokedReceiveCalls() {
-        if (hasServedTokens) {
-            dispatchers
-                    .values()
-                    .forEach(dispatcher -> dispatcher.endReceiveCalls(this::isRevoked, "the token is no longer valid"));
-        }
+        dispatchers
+                .values()
+                .forEach(
+                        dispatcher -> dispatcher.endReceiveCalls(this::isRevoked, "the credential is no longer valid"));
     }
 
     private boolean isRevoked(IncomingCall call) {
-        return call.identity().token().isPresent()
+        return call.identity().isAuthenticated()
                 && !services.authorizer()
                         .identify(call.headers())
                         .user()

@@ -49,6 +49,16 @@ class MissingPermissionTrackerTest {
         assertThat(tracker.list()).hasSize(1);
     }
 
+    @Test
+    void onlyAnInvalidNameIsShortened() {
+        recordAccess("a".repeat(1024));
+        recordAccess("b".repeat(1025));
+
+        assertThat(tracker.list())
+                .extracting(missing -> missing.permission().name())
+                .containsExactlyInAnyOrder("a".repeat(1024), "b".repeat(127));
+    }
+
     private void recordUnknownAccessKey(String user, String address, String group) {
         tracker.add(
                 new Client(

@@ -65,6 +65,11 @@ public interface RemotingAccessControl {
         return Optional.empty();
     }
 
+    /** Returns whether a request may be served for the user that the connection's certificate names. */
+    default boolean acceptsCertificate(ClientConnection connection) {
+        return true;
+    }
+
     /** Returns whether clients get only the routes of topics for which they have a permission. */
     default boolean routeQueriesRequirePermission() {
         return false;
@@ -92,6 +97,11 @@ public interface RemotingAccessControl {
 
     default RemotingAuditLog auditLog() {
         return RemotingAuditLog.NONE;
+    }
+
+    /** Like {@link #mayRead}, for a topic that the request has named. It also records a missing permission. */
+    default boolean authorizeRead(RemotingRequest request, String topic) {
+        return mayRead(request.user, topic);
     }
 
     boolean mayRead(String user, String topic);

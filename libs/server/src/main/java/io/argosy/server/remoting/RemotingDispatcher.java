@@ -150,6 +150,10 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         }
     }
 
+    boolean hasValidCredential(RemotingRequest request) {
+        return authenticator.isStillValid(request);
+    }
+
     /** The numbers are RocketMQ's request codes. */
     private static String alternativeTo(int code) {
         return switch (code) {

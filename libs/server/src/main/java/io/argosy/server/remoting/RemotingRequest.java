@@ -183,6 +183,11 @@ public final class RemotingRequest {
         return connection.state().clientId(group);
     }
 
+    /** Checks the credential again, for a request that has waited since its authentication. */
+    public boolean hasValidCredential() {
+        return connection.dispatcher().hasValidCredential(this);
+    }
+
     /** Returns the client's address, as {@code host:port}. */
     public String clientAddress() {
         return connection.client().address();

@@ -85,6 +85,23 @@ final class RequestAuthenticator {
         return true;
     }
 
+    /** Returns whether the credential of an authenticated request still identifies its user. Thread-safe. */
+    boolean isStillValid(RemotingRequest request) {
+        if (request.user.isEmpty()) {
+            return true;
+        }
+        String accessKey = request.stringFieldOr(ACCESS_KEY_FIELD, "");
+        String signature = request.stringFieldOr(SIGNATURE_FIELD, "");
+        boolean isSignedByUser = !accessKey.isEmpty()
+                && accessControl
+                        .authenticate(accessKey, signedBytes(request.frame, SIGNATURE_FIELD), signature, true)
+                        .user()
+                        .equals(request.user);
+        ClientConnection connection = request.connection.client();
+        return isSignedByUser
+                || (request.user.equals(connection.user()) && accessControl.acceptsCertificate(connection));
+    }
+
     private void rejectLogin(RemotingRequest request, String reason) {
         String accessKey = request.stringFieldOr(ACCESS_KEY_FIELD, "");
         audit.recordFailedLogin(request, accessKey, reason);

@@ -26,7 +26,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -173,7 +172,7 @@ public final class AccessControlCommands {
                 Group home = admin.group(name);
                 List<Notice> warnings = admin.groups().stream()
                         .filter(other -> !other.name().equals(name))
-                        .flatMap(other -> coordinatorWarning(admin, other).stream())
+                        .flatMap(other -> warningsAbout(admin, other).stream())
                         .map(Notice::warning)
                         .toList();
                 warnings.forEach(each -> connection.printNote(each.line()));
@@ -189,7 +188,7 @@ public final class AccessControlCommands {
         }
 
         /** Fails without {@code --yes} if a transaction is open, because an abort makes its records unreadable. */
-        private Optional<String> coordinatorWarning(AdminClient admin, Group other) {
+        private List<String> warningsAbout(AdminClient admin, Group other) {
             String effects =
                     " Kafka transactions. It aborts the open ones when it learns of the move, including those that Flink"
                             + " has prepared. Transactional applications must then create new producers";
@@ -198,19 +197,22 @@ public final class AccessControlCommands {
                             failure -> failure.isUnreachable() || failure.isUnsupported(),
                             () -> BrokerGroupDrainStatus.describe(other, admin)));
             if (state.isEmpty()) {
-                return Optional.of("broker group " + other.name() + " cannot be checked, and may coordinate" + effects
-                        + ", which wait until it returns if their ID has an open transaction. If it may be running without"
-                        + " a connection to the other broker groups, stop it, because it could still commit."
-                        + " While it is down, Kafka consumer groups with a partition in it wait on all their partitions,"
-                        + " because a new coordinator has no copy of its offsets");
+                return List.of(
+                        "changes to users and permissions that only broker group " + other.name()
+                                + " has stored are lost, even if it returns. Check afterwards with 'argosy user list' and 'argosy acl list' that recent revocations still apply",
+                        "broker group " + other.name() + " cannot be checked, and may coordinate" + effects
+                                + ", which wait until it returns if their ID has an open transaction. If it may be running without"
+                                + " a connection to the other broker groups, stop it, because it could still commit."
+                                + " While it is down, Kafka consumer groups with a partition in it wait on all their partitions,"
+                                + " because a new coordinator has no copy of its offsets");
             }
             if (state.get().getOpenKafkaTransactions() > 0) {
                 confirmation.requireConfirmed(
                         connection.clusterLabel(), () -> "broker group " + other.name() + " has open" + effects);
             }
             return state.get().getHasTransactionalIds()
-                    ? Optional.of("broker group " + other.name() + " coordinates" + effects)
-                    : Optional.empty();
+                    ? List.of("broker group " + other.name() + " coordinates" + effects)
+                    : List.of();
         }
     }
 

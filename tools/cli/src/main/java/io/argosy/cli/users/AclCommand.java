@@ -230,11 +230,12 @@ public final class AclCommand extends ParentCommand {
 
         @Override
         public Integer call() {
-            AccessPermission permission = arguments.permission();
+            AccessPermission named = arguments.permission();
             CommandFailure.throwUsageErrorIf(
-                    permission.isPrefixMatch(),
+                    named.isPrefixMatch(),
                     "specify one topic or consumer group, without *: this command checks a single resource,"
                             + " not a prefix");
+            AccessPermission permission = AccessPermission.forAction(named.action(), named.resource(), named.name());
             ClusterSettings settings = ClusterSettingsEditor.read(connection);
             requireUser(settings, arguments.user);
             Optional<String> reason = AccessTable.ofPermissions(settings).explainGrant(arguments.user, permission);

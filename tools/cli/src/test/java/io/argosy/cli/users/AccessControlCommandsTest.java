@@ -202,6 +202,7 @@ final class AccessControlCommandsTest {
         cluster.runOk("user create shop");
         cluster.runOk("acl grant shop kafka-write topic:orders");
         cluster.runOk("acl test shop publish topic:orders").assertOutContains("shop kafka-write topic:orders");
+        cluster.run("acl test shop subscribe topic:%RETRY%nobody").assertOutContains("may not subscribe", "group");
         cluster.run("acl grant shop kafka-alter cluster").assertFailed(CliExitCodes.USAGE, "does not apply");
         Path export = Files.writeString(
                 directory.resolve("users.yaml"),

@@ -155,6 +155,7 @@ final class ClusterSettingsEditorTest {
                             "argosy cluster home GROUP",
                             "The change may still take effect; in that case, the new secret key is ");
             runs.get(1).assertSucceeded();
+            runs.get(1).assertErrContains("that only broker group a has stored are lost");
             assertThat(moving.group("b").owningGroupName()).isEqualTo("b");
             runs.get(2).assertSucceeded();
             runs.get(2).assertErrContains("warning: broker group a may still have");

@@ -67,9 +67,10 @@ final class TokenClaims {
         return isTrue(domainVerified != null ? domainVerified : claims.getClaim("email_verified"));
     }
 
-    /** Returns whether the token has {@code email_verified: false}, which no setting overrides. */
+    /** Returns whether the token has an {@code email_verified} that is not true, which no setting overrides. */
     static boolean deniesEmailVerification(JWTClaimsSet claims) {
-        return String.valueOf(claims.getClaim("email_verified")).equals("false");
+        Object verified = claims.getClaim("email_verified");
+        return verified != null && !isTrue(verified);
     }
 
     /** Some providers send a boolean as a string or a number. */

@@ -250,9 +250,11 @@ final class TokenVerifierTest {
         assertThat(identify(token, "ops").token().orElseThrow().person()).isEqualTo("chief@example.com");
         assertThat(verifier.claimsOf("Bearer " + token)).contains("email=chief@example.com");
         assertThat(outcome(claims.claim("xms_edov", false))).isEqualTo("ops");
-        assertThat(outcome(claims.claim("email_verified", false)))
-                .contains("email_verified is false")
-                .doesNotContain("--assume-email-verified");
+        for (Object denial : List.of(false, "False", 0)) {
+            assertThat(outcome(claims.claim("email_verified", denial)))
+                    .contains("email_verified is false")
+                    .doesNotContain("--assume-email-verified");
+        }
     }
 
     @Test

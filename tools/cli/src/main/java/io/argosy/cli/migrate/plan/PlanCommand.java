@@ -127,6 +127,13 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
             if (size.matches("\\d{1,18}") && Long.parseLong(size) > ClientListenerFactory.BODY_BYTES_MAX) {
                 plan.omit("maxMessageSize of broker", broker, "Argosy rejects bodies of more than 4 MiB");
             }
+            if (SourceUsers.storesUnenforcedPermissions(settings)) {
+                plan.omit(
+                        "unrestricted access to broker",
+                        broker,
+                        "it has authorizationEnabled=false, but Argosy enforces its stored permissions; apply the plan with"
+                                + " access 'log', and grant what 'argosy acl missing' lists");
+            }
             if (Boolean.parseBoolean(settings.get("enableLmq"))) {
                 plan.omit(
                         "light message queues of broker",

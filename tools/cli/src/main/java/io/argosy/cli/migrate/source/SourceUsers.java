@@ -29,6 +29,13 @@ public record SourceUsers(Map<String, SourceUser> byName, List<String> trustedAd
                 || Boolean.parseBoolean(settings.get("authenticationEnabled"));
     }
 
+    /** Returns whether a broker lets every user do everything, although it stores permissions, which a proxy may enforce. */
+    public static boolean storesUnenforcedPermissions(Map<String, String> settings) {
+        return Boolean.parseBoolean(settings.get("authenticationEnabled"))
+                && !Boolean.parseBoolean(settings.get("authorizationEnabled"))
+                && !settings.getOrDefault("authorizationMetadataProvider", "").isBlank();
+    }
+
     /** Returns empty if the broker has no users. A broker can store those of ACL 2.0 only for its proxies. */
     static Optional<SourceUsers> read(RocketMqBroker broker) {
         Map<String, String> settings = broker.settings();

@@ -220,6 +220,7 @@ final class PlanCommandTest {
         for (FakeRocketMq broker : List.of(rocketMq, second)) {
             broker.set("authenticationEnabled", "true");
             broker.set("authenticationMetadataProvider", "Local");
+            broker.set("authorizationEnabled", "true");
             broker.set("authorizationMetadataProvider", "Local");
             broker.respond(3005, 0, "", users.formatted(broker.address()));
             broker.respond(3010, 0, "", acls);
@@ -239,6 +240,9 @@ final class PlanCommandTest {
         assertThat(plan.at("/config/users/root/superuser").asBoolean()).isTrue();
         assertThat(plan.get("omitted").findValuesAsText("name"))
                 .containsExactly("app", "denied", "fenced", "split", "");
+
+        second.set("authorizationEnabled", "false");
+        assertThat(plan(SAME_NAMES).err()).containsOnlyOnce("it has authorizationEnabled=false");
     }
 
     @Test
