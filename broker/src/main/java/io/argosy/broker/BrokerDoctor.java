@@ -65,7 +65,7 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
                 DiskChecks disk = new DiskChecks(process, config.dataDir());
                 if (checkedDisks.stream().noneMatch(checked -> checked.isOnSameDisk(config.dataDir()))) {
                     checkedDisks.add(disk);
-                    addAll(findings, "", MachineShares.check(resolved, config, group -> system));
+                    addAll(findings, "", MachineShares.check(resolved, config, machine.resolved(), group -> system));
                     addAll(findings, name, checkDevice(disk, config));
                 }
                 addAll(findings, name, checkReplica(disk, config));
@@ -95,7 +95,7 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
                 Function<String, SystemChecks> ofGroup =
                         group -> systemChecks(process(configFile, List.of("--group=" + group)));
                 findings = new ArrayList<>(ofGroup.apply(config.group()).runAll());
-                findings.addAll(MachineShares.check(resolved, config, ofGroup));
+                findings.addAll(MachineShares.check(resolved, config, Map.of(), ofGroup));
             }
         } catch (ConfigException e) {
             findings.add(invalidConfiguration(configFile, e));
@@ -150,9 +150,9 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
     }
 
     /** Returns one line for each resource that this machine's replicas exceed together. */
-    List<String> sharingProblems(ResolvedConfig resolved, BrokerConfig config) {
-        return problems(
-                MachineShares.check(resolved, config, group -> systemChecks(LinuxSystemInfo.withRoot(fileSystemRoot))));
+    List<String> sharingProblems(ResolvedConfig resolved, BrokerConfig config, Map<String, ResolvedConfig> inProcess) {
+        return problems(MachineShares.check(
+                resolved, config, inProcess, group -> systemChecks(LinuxSystemInfo.withRoot(fileSystemRoot))));
     }
 
     private LinuxSystemInfo process(Optional<Path> configFile, List<String> arguments) {

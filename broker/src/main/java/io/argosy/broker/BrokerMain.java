@@ -60,7 +60,7 @@ public final class BrokerMain {
             ResolvedConfig config = files.loadSelected();
             MachineShares.requireMemoryForOwnProcess(config);
             var starter = new ReplicaStarter(
-                    new ConfigSource(config, files::loadSelected, files::ignoredSettings),
+                    new ConfigSource(config, files::loadSelected, files::ignoredSettings, Map::of),
                     new ReplicaStarter.Environment(
                             disks.get(), clock, ReplicaResources.ofOwnProcess(), FatalErrorHandler.HALT));
             return new ServerLauncher.Launch(config.allSettings(), config.explicitSettings(), starter);

@@ -16,6 +16,7 @@ import io.argosy.server.config.ConfigKey;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ResolvedConfig;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,14 +39,16 @@ final class ConfigReloader {
      *
      * @param loader reads the configuration again, and throws {@link ConfigException} if it is invalid
      * @param ignoredSettings returns a warning for each setting that is in a file which the replica does not read
+     * @param replicasInProcess reads the replicas of a shared process again; returns none for a process with one replica
      */
     record ConfigSource(
             ResolvedConfig startupConfig,
             Supplier<ResolvedConfig> loader,
-            Function<ResolvedConfig, List<String>> ignoredSettings) {
+            Function<ResolvedConfig, List<String>> ignoredSettings,
+            Supplier<Map<String, ResolvedConfig>> replicasInProcess) {
 
         ConfigSource(ResolvedConfig startupConfig, Supplier<ResolvedConfig> loader) {
-            this(startupConfig, loader, config -> List.of());
+            this(startupConfig, loader, config -> List.of(), Map::of);
         }
     }
 
@@ -95,7 +98,8 @@ final class ConfigReloader {
         try {
             now = source.get().loader.get();
             BrokerConfig bound = BrokerConfigKeys.configOf(now);
-            List<String> excess = new BrokerDoctor(BrokerDoctor.ROOT, System.getenv()).sharingProblems(now, bound);
+            List<String> excess = new BrokerDoctor(BrokerDoctor.ROOT, System.getenv())
+                    .sharingProblems(now, bound, source.get().replicasInProcess.get());
             long wanted = bound.raft().storage().maxBytes();
             if (!excess.isEmpty() && limit.maxBytes() != 0 && (wanted == 0 || wanted > limit.maxBytes())) {
                 return rejection("raft.maxBytes was not raised: " + String.join("; ", excess));

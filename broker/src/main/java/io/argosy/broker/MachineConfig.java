@@ -155,18 +155,17 @@ public final class MachineConfig {
 
     /** Returns the listen address for {@code argosy replica}, whose host is that of the first replica. */
     public HostPort adminAddress() {
-        return address(BrokerConfigKeys.ADMIN_HOST, ADMIN_PORT);
+        return address(first(), BrokerConfigKeys.ADMIN_HOST, ADMIN_PORT);
     }
 
     /** Returns the listen address for the metrics of all replicas, whose host is that of the first replica. */
     public HostPort opsAddress() {
-        return address(ServerConfigKeys.OPS_HOST, OPS_PORT);
+        return address(first(), ServerConfigKeys.OPS_HOST, OPS_PORT);
     }
 
-    private HostPort address(ConfigKey<String> host, ConfigKey<Integer> port) {
-        ResolvedConfig first = first();
+    private HostPort address(ResolvedConfig replica, ConfigKey<String> host, ConfigKey<Integer> port) {
         return new HostPort(
-                first.get(host), explicitValues(port).stream().findFirst().orElse(first.get(port)));
+                replica.get(host), explicitValues(port).stream().findFirst().orElse(replica.get(port)));
     }
 
     /**
@@ -176,20 +175,27 @@ public final class MachineConfig {
      * @throws ConfigException if one of them differs
      */
     void requireSameProcessSettings(MachineConfig current) {
-        Map<String, Object> changed = new TreeMap<>(current.processSettings());
-        changed.entrySet().removeAll(processSettings().entrySet());
+        // Another replica can have become the first one, and may always have had other settings.
+        Optional<String> common =
+                replicas.keySet().stream().filter(current.replicas::containsKey).findFirst();
+        if (common.isEmpty()) {
+            return;
+        }
+        Map<String, Object> changed = new TreeMap<>(current.processSettingsOf(common.get()));
+        changed.entrySet().removeAll(processSettingsOf(common.get()).entrySet());
         if (!changed.isEmpty()) {
             throw new ConfigException(List.of("a change of " + String.join(", ", changed.keySet())
                     + " also applies to the machine's ports, so it needs a restart of the whole service"));
         }
     }
 
-    private Map<String, Object> processSettings() {
+    private Map<String, Object> processSettingsOf(String brokerGroup) {
+        ResolvedConfig replica = Objects.requireNonNull(replicas.get(brokerGroup));
         return Map.of(
-                "admin.host or machine.admin.port", adminAddress(),
-                "ops.host or machine.ops.port", opsAddress(),
-                "secretFile", first().get(ServerConfigKeys.SECRET_FILE),
-                "the TLS settings", ServerConfigKeys.tlsConfig(first()));
+                "admin.host or machine.admin.port", address(replica, BrokerConfigKeys.ADMIN_HOST, ADMIN_PORT),
+                "ops.host or machine.ops.port", address(replica, ServerConfigKeys.OPS_HOST, OPS_PORT),
+                "secretFile", replica.get(ServerConfigKeys.SECRET_FILE),
+                "the TLS settings", ServerConfigKeys.tlsConfig(replica));
     }
 
     /** Returns the replica whose listen hosts and credentials the process uses too. */

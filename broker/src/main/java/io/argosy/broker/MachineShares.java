@@ -7,7 +7,6 @@ import static io.argosy.server.doctor.LinuxSystemInfo.formatSize;
 
 import io.argosy.server.config.ConfigException;
 import io.argosy.server.config.ConfigKey;
-import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerArguments;
 import io.argosy.server.doctor.DiskChecks;
@@ -16,6 +15,7 @@ import io.argosy.server.doctor.SystemCheckResult;
 import io.argosy.server.doctor.SystemChecks;
 import java.util.Collection;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -150,24 +150,36 @@ public final class MachineShares {
         return (int) Math.max(READ_THREADS_MIN, Math.min(cores / replicas, heapBytes / HEAP_BYTES_PER_READ_THREAD));
     }
 
-    /** Returns the sums for this machine's replicas, or nothing if it has only one. */
+    /**
+     * Returns the sums for this machine's replicas, or nothing if it has only one.
+     *
+     * @param inProcess all replicas of a shared process, whichever files define them; empty for a process with one replica
+     */
     static List<SystemCheckResult> check(
-            ResolvedConfig own, BrokerConfig bound, Function<String, SystemChecks> systemOfGroup) {
-        String host =
-                bound.hosts().map(list -> list.ownAddresses().peer().host()).orElse("");
-        Map<String, ResolvedConfig> local = new TreeMap<>(own.groups());
-        local.values().removeIf(group -> !GroupKeys.usesHost(group, host));
+            ResolvedConfig own,
+            BrokerConfig bound,
+            Map<String, ResolvedConfig> inProcess,
+            Function<String, SystemChecks> systemOfGroup) {
+        Map<String, ResolvedConfig> local =
+                new TreeMap<>(inProcess.isEmpty() ? entriesOnHostOf(own, bound) : inProcess);
         local.put(bound.group(), own);
         if (local.size() == 1) {
             return List.of();
         }
         SystemChecks system = systemOfGroup.apply(bound.group());
-        boolean sharesProcess = own.origin(BrokerConfigKeys.GROUP).equals(ConfigSources.GROUPS);
         return List.of(
-                sharesProcess
-                        ? checkSharedProcess(local, system)
-                        : checkSeparateProcesses(local, own.groups().size(), system, systemOfGroup),
+                inProcess.isEmpty()
+                        ? checkSeparateProcesses(local, own.groups().size(), system, systemOfGroup)
+                        : checkSharedProcess(local, system),
                 checkDisk(new DiskChecks(system.systemInfo(), bound.dataDir()), new TreeMap<>(local)));
+    }
+
+    private static Map<String, ResolvedConfig> entriesOnHostOf(ResolvedConfig own, BrokerConfig bound) {
+        String host =
+                bound.hosts().map(list -> list.ownAddresses().peer().host()).orElse("");
+        Map<String, ResolvedConfig> entries = new TreeMap<>(own.groups());
+        entries.values().removeIf(group -> !GroupKeys.usesHost(group, host));
+        return entries;
     }
 
     private static SystemCheckResult checkSharedProcess(Map<String, ResolvedConfig> local, SystemChecks system) {
@@ -175,11 +187,15 @@ public final class MachineShares {
         long defaultHeap = Math.min(sharedHeapMax(local.size()), sharedJvmBytes(local.values(), memory) * 2 / 5);
         long heap = system.heapBytes().orElse(defaultHeap);
         long needed = MEMORY_MIN + Math.max(MEMORY_MIN, 2 * heap + stateCacheBytes(local.values(), heap));
+        LongSummaryStatistics weights = local.values().stream()
+                .mapToLong(replica -> memoryWeight(replica, local.values()))
+                .summaryStatistics();
+        double smallestShare = (double) heap * weights.getMin() / weights.getSum();
         return checkMemory(memory, needed, local)
                 .problemIf(
-                        heap / local.size() < SHARED_HEAP_PER_REPLICA_MIN,
+                        smallestShare < SHARED_HEAP_PER_REPLICA_MIN,
                         "each replica needs " + formatSize(SHARED_HEAP_PER_REPLICA_MIN) + " of the heap",
-                        "raise -Xmx or the memory and restart the process, or use another machine");
+                        "raise -Xmx or the memory and restart the process, make memory.replicaBytes more equal, or use another machine");
     }
 
     private static SystemCheckResult checkSeparateProcesses(
@@ -210,8 +226,7 @@ public final class MachineShares {
         long needed = groups.values().stream()
                 .mapToLong(group -> DiskChecks.unusedBytes(group.get(DATA_DIR), group.get(RAFT_MAX_BYTES)))
                 .sum();
-        boolean unlimited = groups.values().stream()
-                .anyMatch(group -> !group.isDefault(RAFT_MAX_BYTES) && group.get(RAFT_MAX_BYTES) == 0);
+        boolean unlimited = groups.values().stream().anyMatch(group -> group.get(RAFT_MAX_BYTES) == 0);
         String wanted = formatSize(needed) + " for " + groups.keySet();
         String fix = "divide the disk with raft.maxBytes, add space, or use another machine";
         return SystemCheckResult.ok("shared disk", formatSize(disk.freeBytes()) + " free", wanted)

@@ -16,6 +16,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -146,13 +147,28 @@ final class MachineStarter implements ServerLauncher.Starter {
             return starter.start();
         }
 
+        /** A mistake in another broker group's file must not fail this replica's start or reload. */
+        private Map<String, ResolvedConfig> replicasInProcess() {
+            try {
+                return MachineConfig.read(files).resolved();
+            } catch (ConfigException e) {
+                log.warn(
+                        "the other replicas are checked as they were last configured: {}",
+                        String.join("; ", e.problems()));
+                return current.resolved();
+            }
+        }
+
         /** @throws ConfigException if the configuration is invalid */
         private ReplicaStarter starter(Disk disk, ReplicaResources resources, FatalErrorHandler fatalErrors) {
             // A reload uses the heap of the start, so that it reports no changed default.
             long heapBytes = resources.share().heapBytes();
             UnaryOperator<ResolvedConfig> fitted = loaded -> MachineShares.withDefaultsForHeap(loaded, heapBytes);
             var source = new ConfigSource(
-                    fitted.apply(config), () -> fitted.apply(files.loadGroup(brokerGroup())), files::ignoredSettings);
+                    fitted.apply(config),
+                    () -> fitted.apply(files.loadGroup(brokerGroup())),
+                    files::ignoredSettings,
+                    this::replicasInProcess);
             return new ReplicaStarter(source, new ReplicaStarter.Environment(disk, clock, resources, fatalErrors));
         }
     }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -145,6 +146,46 @@ final class BrokerFilesTest {
         assertThat(fitted.get(BrokerConfigKeys.STATE_STORE_MEMORY)).isEqualTo(100 << 20);
         assertThat(MachineShares.withDefaultsForHeap(config, 8L << 30).allSettings())
                 .isEqualTo(config.allSettings());
+    }
+
+    @Test
+    void completeFileCountsForTheSharedDisk() throws IOException {
+        write("broker-g1.yaml", COMPLETE_G1.replace("}", ", raft.maxBytes: 900TiB}"));
+
+        assertThat(sharingProblems("g1")).anyMatch(problem -> problem.contains("cannot all grow"));
+        assertThat(sharingProblems("g2")).anyMatch(problem -> problem.contains("cannot all grow"));
+    }
+
+    @Test
+    void smallestShareOfTheHeapMustHaveTheMinimum() throws IOException {
+        write("broker-g1.yaml", "memory.replicaBytes: 128MiB");
+        write("broker-g2.yaml", "memory.replicaBytes: 128MiB");
+        assertThat(sharingProblems("g2")).noneMatch(problem -> problem.contains("each replica needs"));
+
+        write("broker-g2.yaml", "memory.replicaBytes: 8GiB");
+        assertThat(sharingProblems("g2")).anyMatch(problem -> problem.contains("each replica needs"));
+    }
+
+    @Test
+    void retiringTheFirstReplicaChangesNoSettingOfTheProcess() throws IOException {
+        write("broker-g1.yaml", "ops.host: 127.0.0.2");
+        MachineConfig started = machine("self=a");
+        write("brokers.yaml", SHARED.replace("a:2000", "d:2000"));
+
+        started.requireSameProcessSettings(machine("self=a"));
+
+        write("broker-g2.yaml", "secretFile: other");
+        assertThatThrownBy(() -> started.requireSameProcessSettings(machine("self=a")))
+                .hasMessageContaining("a change of secretFile also applies");
+    }
+
+    private List<String> sharingProblems(String brokerGroup) {
+        MachineConfig machine = machine("self=a");
+        return new BrokerDoctor(BrokerDoctor.ROOT, Map.of("ARGOSY_JAVA_OPTS", "-Xmx512m"))
+                .sharingProblems(
+                        Objects.requireNonNull(machine.resolved().get(brokerGroup)),
+                        machine.replica(brokerGroup),
+                        machine.resolved());
     }
 
     private MachineConfig machine(String... flags) {

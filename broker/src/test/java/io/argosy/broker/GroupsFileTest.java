@@ -156,7 +156,7 @@ final class GroupsFileTest {
                 "MemTotal: " + memoryMib * 1024 + " kB");
         ResolvedConfig config = load(yaml, "group=g1");
         return new BrokerDoctor(root, Map.of("ARGOSY_JAVA_OPTS", javaOptions))
-                .sharingProblems(config, BrokerConfigKeys.configOf(config));
+                .sharingProblems(config, BrokerConfigKeys.configOf(config), Map.of());
     }
 
     private static ResolvedConfig load(String yaml, String... flags) {

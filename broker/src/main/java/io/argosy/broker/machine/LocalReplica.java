@@ -58,8 +58,8 @@ final class LocalReplica {
         ReplicaResources newResources(
                 String brokerGroup, ProcessShare share, Function<ServerStatus, AutoCloseable> statusPublisher);
 
-        /** Reads the configuration again, and throws if it no longer has the replica. */
-        ReplicaDefinition currentDefinition(String brokerGroup);
+        /** Reads the configuration again, and throws if it no longer has the replica. Returns the argument if it is invalid. */
+        ReplicaDefinition currentDefinition(ReplicaDefinition latest);
     }
 
     /** One start of the replica. */
@@ -287,7 +287,7 @@ final class LocalReplica {
         }
         try {
             requireReleasedDirectory();
-            launch(() -> host.currentDefinition(brokerGroup));
+            launch(() -> host.currentDefinition(definition));
         } catch (ReplicaControlException e) {
             log.error("the replica cannot be started again", e);
         }

@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,8 +74,14 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
         if (oneRuns.isDone()) {
             return;
         }
+        // The service manager restarts the process only after a failure that is retried.
+        throwFirstFailure(ReplicaFailure::isRetried);
+        throwFirstFailure(any -> true);
+    }
+
+    private void throwFirstFailure(Predicate<ReplicaFailure> selected) {
         for (LocalReplica replica : all()) {
-            Optional<ReplicaFailure> failure = replica.condition().failure();
+            Optional<ReplicaFailure> failure = replica.condition().failure().filter(selected);
             if (failure.isPresent()) {
                 throw new ServerStartException(
                         failure.get().processExitCode(),
@@ -109,6 +116,12 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
                     "nothing was changed, because the configuration is invalid: " + String.join("; ", e.problems()), e);
         }
         defined.keySet().removeIf(name -> !isSelected(name, names));
+        if (restart) {
+            // This process has forgotten a stopped replica if the configuration lacked it for a while.
+            defined.values()
+                    .removeIf(definition -> StopMarker.of(definition.dataDir()).exists()
+                            && !replicas.containsKey(definition.brokerGroup()));
+        }
         for (LocalReplica replica : select(names)) {
             Condition condition = replica.condition();
             boolean staysUnchanged = restart ? condition.state() == State.STOPPED : condition.isActive();
@@ -211,8 +224,19 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
     }
 
     @Override
-    public ReplicaDefinition currentDefinition(String brokerGroup) {
-        return configuration.get().stream()
+    public ReplicaDefinition currentDefinition(ReplicaDefinition latest) {
+        String brokerGroup = latest.brokerGroup();
+        List<ReplicaDefinition> definitions;
+        try {
+            definitions = configuration.get();
+        } catch (ConfigException e) {
+            // The mistake can be in another broker group's file, or last only while a file is copied.
+            log.warn(
+                    "the configuration is invalid, so the retry uses the previous one: {}",
+                    String.join("; ", e.problems()));
+            return latest;
+        }
+        return definitions.stream()
                 .filter(definition -> definition.brokerGroup().equals(brokerGroup))
                 .findFirst()
                 .orElseThrow(() -> new ConfigException(List.of(notConfigured(brokerGroup))));

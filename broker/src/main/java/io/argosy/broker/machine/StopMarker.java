@@ -20,11 +20,18 @@ record StopMarker(Path file) {
         return Files.exists(file);
     }
 
+    /** The file is empty, so that a full disk has room for it. A failure leaves no new file. */
     void create() throws IOException {
         Path directory = Files.createDirectories(file.resolveSibling(""));
-        Files.writeString(file, "The replica stays stopped until 'argosy replica start' deletes this file.\n");
+        boolean existed = exists();
+        Files.write(file, new byte[0]);
         try (FileChannel entries = FileChannel.open(directory, StandardOpenOption.READ)) {
             entries.force(true);
+        } catch (IOException e) {
+            if (!existed) {
+                delete();
+            }
+            throw e;
         }
     }
 

@@ -37,11 +37,19 @@ final class MachineReplicasTest {
     private final Server g1 = new Server("g1");
     private final Server g2 = new Server("g2");
     private final List<ReplicaDefinition> configured = new CopyOnWriteArrayList<>(List.of(g1, g2));
+    private volatile boolean isConfigurationInvalid;
     private MachineReplicas replicas;
 
     @BeforeEach
     void create() {
-        replicas = new MachineReplicas(configured, () -> configured, FileSystemDisk::new, 8 << 20);
+        replicas = new MachineReplicas(configured, this::readConfiguration, FileSystemDisk::new, 8 << 20);
+    }
+
+    private List<ReplicaDefinition> readConfiguration() {
+        if (isConfigurationInvalid) {
+            throw new ConfigException(List.of("a typo"));
+        }
+        return configured;
     }
 
     @AfterEach
@@ -64,6 +72,43 @@ final class MachineReplicasTest {
         replicas.start(replicas.checkedDefinitions(List.of(), true), true).join();
 
         assertThat(List.of(stateOf("g1"), stateOf("g2"))).containsExactly(State.RUNNING, State.STOPPED);
+    }
+
+    @Test
+    void restartLeavesAForgottenReplicaStopped() {
+        startBoth();
+        replicas.stop(List.of("g2")).join();
+        configured.remove(g2);
+        replicas.forgetRetired();
+        configured.add(g2);
+
+        assertThat(replicas.checkedDefinitions(List.of(), true)).containsExactly(g1);
+        assertThat(replicas.checkedDefinitions(List.of(), false)).containsExactly(g2);
+        assertThat(directory.resolve("g2.stopped"))
+                .as("a full disk has room for the marker")
+                .isEmptyFile();
+    }
+
+    @Test
+    void retryUsesThePreviousConfigurationWhileTheFilesAreInvalid() {
+        startBoth();
+        isConfigurationInvalid = true;
+
+        g1.fatalErrors.get(0).onFatalError(FatalErrorHandler.EXIT_STATE_CORRUPT, new IOException());
+
+        await().atMost(TIMEOUT).until(() -> g1.fatalErrors.size() == 2 && g1.running.get() == 1);
+    }
+
+    @Test
+    void processExitsWithACodeThatIsRetriedIfAnyReplicaHasOne() {
+        g1.beforeStart = () -> {
+            throw new ConfigException(List.of("no secret"));
+        };
+        g2.beforeStart = () -> {
+            throw new ServerStartException(ExitCode.START_FAILED, "the port is in use");
+        };
+
+        assertThatThrownBy(replicas::startAll).hasMessageContaining("g2: the port is in use");
     }
 
     @Test
