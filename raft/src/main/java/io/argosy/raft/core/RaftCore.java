@@ -405,10 +405,14 @@ public final class RaftCore {
         boolean onlyThisSlow =
                 disk.isSlow() && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos());
         disk.updateLag(commitIndex, durability.durableIndex(), onlyThisSlow, this.nowNanos);
-        boolean stalled = oldestPendingNanos > 10 * config.electionMinNanos();
-        if (stalled || (onlyThisSlow && disk.hasLaggedBehindPeersTooLong(this.nowNanos))) {
+        if (isStall(oldestPendingNanos) || (onlyThisSlow && disk.hasLaggedBehindPeersTooLong(this.nowNanos))) {
             resign(RoleChangeReason.SLOW_DISK);
         }
+    }
+
+    /** Returns whether a write of this age ends the leadership, whatever the other replicas' disks do. */
+    public boolean isStall(long writeNanos) {
+        return writeNanos > 10 * config.electionMinNanos();
     }
 
     /**

@@ -60,6 +60,8 @@ final class LogApplier implements SteppedWorker {
      */
     private volatile boolean waitingToFillBatch;
 
+    private volatile long abandonedTerm;
+
     private volatile boolean draining;
     private volatile boolean stopped;
 
@@ -116,6 +118,17 @@ final class LogApplier implements SteppedWorker {
         reads.add(new PendingRead(readIndex, response));
         highestAwaitedApplyIndex = Math.max(highestAwaitedApplyIndex, readIndex);
         wake.signal();
+    }
+
+    /**
+     * Completes the pending proposals up to a term as indeterminate. A stalled disk lets no entry be applied, so their
+     * callers would otherwise wait instead of turning to the next leader.
+     */
+    void abandonProposalsUpTo(long term) {
+        if (term > abandonedTerm) {
+            abandonedTerm = term;
+            wake.signal();
+        }
     }
 
     /**
@@ -189,6 +202,10 @@ final class LogApplier implements SteppedWorker {
             restore(due);
             return 0;
         }
+        while (hasAbandonedProposal()) {
+            RaftProposal abandoned = proposals.remove();
+            abandoned.listener.accept(new ProposeResult.Indeterminate(abandoned.term));
+        }
         long target = targetIndex;
         if (appliedIndex < target) {
             return applyNextBatch(target);
@@ -206,7 +223,13 @@ final class LogApplier implements SteppedWorker {
         return draining
                 || stopped
                 || restore != null
+                || hasAbandonedProposal()
                 || (!blockedByDiskProblem && (mayApply() || hasCompletableRead()));
+    }
+
+    private boolean hasAbandonedProposal() {
+        RaftProposal head = proposals.peek();
+        return head != null && head.term <= abandonedTerm;
     }
 
     private boolean mayApply() {

@@ -743,6 +743,9 @@ final class ReplicaEventLoop implements SteppedWorker {
             longestWrite.record(writeNanos, now);
             longestTickDelay.record(Math.min(now - nextTickNanos, now - sleepEndNanos), now);
             core.onDiskLatency(writeNanos, now);
+            if (core.isStall(writeNanos)) {
+                applier.abandonProposalsUpTo(core.term());
+            }
             core.setDiskFull(isOutOfSpace() || transport.isLocalClockSkewed() || remainingDrainNanos(now) > 0);
             evictOldEntries(now);
             hasFollowerReaders = followerReads.hasReaders(now);
