@@ -5,6 +5,7 @@ import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.RecordReader.OffsetQuery;
 import io.argosy.broker.api.RecordReader.OffsetResult;
 import io.argosy.broker.api.RecordReader.Target;
+import io.argosy.broker.leader.core.DownloadAttempts;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -18,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 final class RecordOffsetLookup {
 
     private static final int QUERIES_PER_TASK = 256;
-    private static final int FAILED_DOWNLOADS_MAX = 5;
 
     private final RecordReadService service;
     private final BatchLoader.Reader batches;
@@ -32,7 +32,8 @@ final class RecordOffsetLookup {
     /** The search of the current query, if it needs further tasks. */
     private @Nullable RecordTimeSearch search;
 
-    private int failedDownloads;
+    /** The downloads of the current query. Once they are exhausted, the remaining queries wait for none. */
+    private DownloadAttempts downloads = new DownloadAttempts();
 
     RecordOffsetLookup(
             RecordReadService service,
@@ -66,9 +67,13 @@ final class RecordOffsetLookup {
         for (int i = 0; i < QUERIES_PER_TASK && results.size() < queries.size(); i++) {
             OffsetQuery query = queries.get(results.size());
             try {
-                continueQuery(query).ifPresent(this::addResult);
+                Optional<OffsetResult> result = continueQuery(query);
+                if (result.isPresent()) {
+                    addResult(result.get());
+                    downloads = downloads.isExhausted() ? downloads : new DownloadAttempts();
+                }
             } catch (FileNotCachedException e) {
-                if (failedDownloads < FAILED_DOWNLOADS_MAX) {
+                if (!downloads.isExhausted()) {
                     continueAfter(e.download());
                     return;
                 }
@@ -91,11 +96,9 @@ final class RecordOffsetLookup {
         search = null;
     }
 
-    /** The current query starts again, because its search has stopped in the middle of a step. */
     private void continueAfter(CompletableFuture<Boolean> download) {
-        search = null;
         var _ = download.thenAccept(succeeded -> {
-            failedDownloads += succeeded ? 0 : 1;
+            downloads.add(succeeded);
             batches.execute(this::run);
         });
     }

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each range of the index has the highest time so far, so a binary search and the read of one batch usually suffice. If that time
  * belongs to a deleted, compacted or aborted record, the index is scanned from there. A search for the highest time then repeats this
  * for the part of the queue before the scanned section, while that part can still have the result.
+ *
+ * <p>A step that fails for lack of an offloaded file can be repeated, because it changes the search only after its reads.
  */
 final class RecordTimeSearch {
 
@@ -52,18 +54,18 @@ final class RecordTimeSearch {
     }
 
     private void restart() {
-        highest = null;
-        highestMillis = 0;
         long end = index.readableEnd(topicId, queueId, query.isolation());
         startSection(wantsHighest() ? upperBoundOfTimesBefore(end) : query.timeMillis(), end);
+        highest = null;
+        highestMillis = 0;
     }
 
     private void startSection(long timeMillis, long end) {
-        wantedMillis = timeMillis;
-        sectionEnd = end;
         sectionStart = Math.max(
                 index.contiguousStart(topicId, queueId), index.lowerBoundOfRecordTime(topicId, queueId, timeMillis));
         offset = sectionStart;
+        sectionEnd = end;
+        wantedMillis = timeMillis;
     }
 
     /** Returns -1 if no message is retained there. */
@@ -80,8 +82,8 @@ final class RecordTimeSearch {
         var ranges = index.locate(
                 topicId, queueId, new OffsetInterval(offset, sectionEnd), Integer.MAX_VALUE, rangesMax, Long.MAX_VALUE);
         for (ConsecutiveMessageRange range : ranges) {
-            offset = range.endOffset();
             if (range.isAborted()) {
+                offset = range.endOffset();
                 continue;
             }
             long millis = range.maxRecordTimeMillis();
@@ -92,6 +94,7 @@ final class RecordTimeSearch {
                 }
                 millis = best.get().timeMillis();
             }
+            offset = range.endOffset();
             if (millis > highestMillis
                     || (millis == highestMillis && (highest == null || offset <= highest.baseOffset()))) {
                 highest = range;

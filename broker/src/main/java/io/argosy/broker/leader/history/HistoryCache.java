@@ -58,11 +58,19 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     /** After so long without a read, a waiting request ends. Its file would occupy the cache for a reader that has left. */
     private static final long ABANDONED_NANOS = Duration.ofSeconds(10).toNanos();
 
+    private static final int NO_TOPIC = -1;
+
     private static final long BACKOFF_NANOS_MIN = Duration.ofMillis(100).toNanos();
     private static final long BACKOFF_NANOS_MAX = Duration.ofSeconds(5).toNanos();
 
     /** A failure that no reader has retried for this long is no longer reported. */
     private static final long FAILURE_AGE_NANOS_MAX = Duration.ofMinutes(1).toNanos();
+
+    /** A download that takes longer counts as failing, because a directory has no timeout of its own. */
+    private static final Duration DOWNLOAD_TIME_MAX = Duration.ofMinutes(2);
+
+    private static final long MISSING_CHECK_INTERVAL_NANOS =
+            Duration.ofMinutes(1).toNanos();
 
     /** One attempt to download a file, which all its readers share. */
     private static final class Request {
@@ -75,6 +83,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         volatile boolean isAwaited;
 
         boolean startedAsReadAhead;
+        long startNanos;
 
         Request(HistoryFileName name, int topicId) {
             this.name = name;
@@ -82,10 +91,10 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         }
 
         /** Makes the readers try again. The request keeps its place. */
-        void wakeReaders() {
+        void wakeReaders(boolean hasFailed) {
             CompletableFuture<Boolean> previous = ended;
             ended = new CompletableFuture<>();
-            previous.complete(true);
+            previous.complete(!hasFailed);
         }
     }
 
@@ -109,6 +118,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     private final List<Request> running = new ArrayList<>();
     private final Map<Integer, Long> lastTurnByTopicId = new HashMap<>();
     private long turnCount;
+    private long lastMissingCheckNanos;
     private Runnable cancelPoll = () -> {};
 
     /** Creates the cache, and lets the state's readers use it. */
@@ -118,6 +128,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         this.store = store;
         this.thread = thread;
         this.nanoClock = nanoClock;
+        this.lastMissingCheckNanos = nanoClock.getAsLong();
         this.eviction = new CacheEviction(nanoClock);
         this.windows = new ReadAheadWindows(nanoClock);
         state.queues().historyReader().setCache(this);
@@ -194,12 +205,40 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         limitBytes = bytes;
         failures.values().removeIf(failure -> nanoClock.getAsLong() - failure.atNanos > FAILURE_AGE_NANOS_MAX);
         windows.forgetUnused();
+        if (!requests.isEmpty()) {
+            thread.execute(this::reportOverdueDownloads);
+        }
+        if (!state.localHistory().missingObjects().names().isEmpty()) {
+            thread.execute(this::retryMissingObjectsIfDue);
+        }
         if (directory.sizeBytes() > 0) {
             thread.execute(() -> {
                 HistoryManifest manifest = state.history().manifest();
                 directory.names().stream().filter(manifest::hasDropped).forEach(this::delete);
                 var _ = makeRoom(0);
             });
+        }
+    }
+
+    private void reportOverdueDownloads() {
+        for (Request request : List.copyOf(running)) {
+            if (nanoClock.getAsLong() - request.startNanos > DOWNLOAD_TIME_MAX.toNanos()) {
+                onFailure(
+                        request.name,
+                        new IOException(
+                                "the store has not supplied it in " + DOWNLOAD_TIME_MAX.toMinutes() + " minutes"));
+                request.wakeReaders(/* hasFailed= */ true);
+            }
+        }
+    }
+
+    /** Only its own download tells a replica that an object was restored, and it may have no reader that asks again. */
+    private void retryMissingObjectsIfDue() {
+        if (nanoClock.getAsLong() - lastMissingCheckNanos >= MISSING_CHECK_INTERVAL_NANOS) {
+            lastMissingCheckNanos = nanoClock.getAsLong();
+            state.localHistory().missingObjects().names().stream()
+                    .limit(READ_AHEAD_DOWNLOADS_MAX)
+                    .forEach(name -> request(name, NO_TOPIC, false));
         }
     }
 
@@ -254,7 +293,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         } else if (idleNanos >= ABANDONED_NANOS) {
             end(request);
         } else if (idleNanos >= RENEWAL_NANOS) {
-            request.wakeReaders();
+            request.wakeReaders(/* hasFailed= */ false);
         }
     }
 
@@ -354,6 +393,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     private void start(Request request) {
         waiting.remove(request);
         running.add(request);
+        request.startNanos = nanoClock.getAsLong();
         request.startedAsReadAhead = !request.isAwaited;
         lastTurnByTopicId.put(request.topicId, ++turnCount);
         delete(request.name); // A corrupt copy may be there.

@@ -136,6 +136,22 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         }
     }
 
+    private boolean hasOffloadedBacklog(String group, QueueView queue) {
+        QueueIndex index = dependencies.state().queues();
+        if (queue.lag() == 0 || !index.hasOffloaded(queue.topicId())) {
+            return false;
+        }
+        long start = Math.max(queue.baseOffset(), index.minOffset(queue.topicId(), queue.queueId()));
+        long undelivered = groupTable()
+                .copyProgress(new GroupQueueKey(group, queue.topicId(), queue.queueId()))
+                .map(progress -> progress.nextUndelivered(start))
+                .orElse(start);
+        return index.history()
+                .lastOffloadedExtent(queue.topicId(), queue.queueId())
+                .filter(extent -> undelivered < extent.endOffset())
+                .isPresent();
+    }
+
     private void describeGroupAfterProgressApplied(
             DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
         List<RefusedFilter> rejected = new TopicAndGroupStatistics(dependencies).rejectedFilters(request.getName());
@@ -181,6 +197,11 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         List<QueueView> queues = found.get().queues();
         response.addAllBlockingTransactions(
                 new KafkaTransactionHandler(dependencies, clock, call.caller()).blocking(request.getName(), queues));
+        response.addAllTopicsWithOffloadedBacklog(queues.stream()
+                .filter(queue -> hasOffloadedBacklog(request.getName(), queue))
+                .map(queue -> topicName(queue.topicId()))
+                .distinct()
+                .toList());
         for (QueueView queue : response.getUsesKafka() ? withEmptyQueues(request.getName(), queues) : queues) {
             GroupQueueInfo.Builder info = response.addQueuesBuilder()
                     .setTopic(topicName(queue.topicId()))

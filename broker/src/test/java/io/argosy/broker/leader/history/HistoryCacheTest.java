@@ -396,6 +396,37 @@ class HistoryCacheTest {
     }
 
     @Test
+    void restoredObjectIsNoticedWithoutAReader() throws IOException {
+        offloadFiles(1);
+        long limitBytes = offload.limitToFiles(4);
+        // The object has been restored since a download found it missing.
+        leader.state.localHistory().missingObjects().add(name(0), "is missing");
+
+        offload.advance(Duration.ofMinutes(1));
+        cache.setLimitBytes(limitBytes);
+        offload.advance(DOWNLOAD_TIME.multipliedBy(2));
+
+        assertThat(leader.state.localHistory().missingObjects().names()).isEmpty();
+    }
+
+    @Test
+    void downloadThatDoesNotEndIsReportedAsAFailure() throws IOException {
+        offloadFiles(1);
+        long limitBytes = offload.limitToFiles(4);
+        offload.completionDelay = Duration.ofMinutes(10);
+        CompletableFuture<Boolean> download = request(0, TOPIC);
+
+        offload.advance(Duration.ofMinutes(3));
+        cache.setLimitBytes(limitBytes);
+        offload.advance(DOWNLOAD_TIME);
+
+        assertThat(download).isCompletedWithValue(false);
+        assertThat(cache.problem()).get().asString().contains("has not supplied it in 2 minutes");
+        offload.advance(Duration.ofMinutes(8));
+        assertThat(cache.problem()).isEmpty();
+    }
+
+    @Test
     void missingObjectIsNoFailureOfTheStoreAfterItsFileIsDropped() throws IOException {
         offloadFiles(1);
         offload.deleteObjectOf(files.get(0));

@@ -75,6 +75,12 @@ public final class IdleGroupCheck {
                 .toList();
     }
 
+    /** Returns whether undelivered messages of the topic are offloaded, so that an empty receive may precede their download. */
+    public boolean hasOffloadedBacklog(String topic) {
+        return descriptions.stream()
+                .anyMatch(group -> group.getTopicsWithOffloadedBacklogList().contains(topic));
+    }
+
     /** Says until when the consumer group is paused in any broker group, if it is. */
     public Optional<String> pauseNotice() {
         return descriptions.stream()

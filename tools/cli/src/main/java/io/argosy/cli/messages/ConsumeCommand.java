@@ -44,8 +44,9 @@ import picocli.CommandLine.Parameters;
                     + " the queues directly and changes no offsets.",
             "Runs until Ctrl-C, unless you pass --count, --until-end or --idle.",
             "With -o json, prints one object per line. Exits with code 5 if fewer than --count"
-                    + " messages arrived, if writing the output failed, or if the consumer group is paused. The"
-                    + " command can detect a pause only if you pass the cluster secret.",
+                    + " messages arrived, if writing the output failed, or if the consumer group is paused or its"
+                    + " offloaded messages do not arrive. The"
+                    + " command can detect a pause, or a wait for offloaded messages, only if you pass the cluster secret.",
             "Also exits with code 5 if an export is incomplete: an open Kafka transaction holds back committed messages"
                     + " from --until-end without --group, a full storage has left unacknowledged messages before the beginning"
                     + " of a queue, or the key and headers of a Kafka record are too large."
@@ -138,6 +139,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private long consumedCount;
     private boolean incomplete;
+    private boolean hasOffloadedBacklog;
     private boolean reportedHeldBack;
     private long lastMessageNanos;
     /** Turned off once a check takes longer than {@link #SLOW_IDLE_CHECK_NANOS}. */
@@ -246,7 +248,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     if (emptyInARow == brokerGroups || ends) {
                         explainIdleGroup(name);
                     }
-                    if (ends) {
+                    if (ends && !waitsForOffloadedBacklog()) {
                         return;
                     }
                     continue;
@@ -271,9 +273,23 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         }
     }
 
+    /** Lets {@code --until-end} wait for a download, and marks the result as incomplete after the command's timeout. */
+    private boolean waitsForOffloadedBacklog() {
+        if (!untilEnd || !hasOffloadedBacklog || pauseNotice.isPresent()) {
+            return false;
+        }
+        if (System.nanoTime() - lastMessageNanos < connection.timeout().toNanos()) {
+            return true;
+        }
+        incomplete = true;
+        connection.printNote("argosy: topic " + topic + " has more messages, which are offloaded and were not delivered"
+                + " within --timeout; 'argosy backup status' shows whether the store is failing");
+        return false;
+    }
+
     /** Tells the user about a pause, or expired or held-back messages, because the topic would otherwise look empty. */
     private void explainIdleGroup(String name) {
-        if (!checksIdleGroup) {
+        if (!checksIdleGroup && !hasOffloadedBacklog) {
             return;
         }
         long startNanos = System.nanoTime();
@@ -284,6 +300,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             now.ifPresent(connection::printNote);
         }
         pauseNotice = now;
+        hasOffloadedBacklog = check.hasOffloadedBacklog(Namespaces.join(namespace, topic));
         if (!reportedHeldBack) {
             List<String> notices = check.heldBackNotices(Namespaces.join(namespace, topic));
             notices.forEach(connection::printNote);
