@@ -52,6 +52,10 @@ final class BackgroundProgram implements AutoCloseable {
                 .toList();
     }
 
+    ProcessHandle handle() {
+        return process.toHandle();
+    }
+
     long peakResidentMebibytes() throws IOException {
         String status = Files.readString(Path.of("/proc", Long.toString(process.pid()), "status"));
         return Long.parseLong(status.replaceFirst("(?s).*VmHWM:\\s*(\\d+) kB.*", "$1")) >> 10;

@@ -26,12 +26,12 @@ import org.awaitility.core.ConditionFactory;
  * A name server and three machines, for which the addresses 127.0.0.x stand. A machine runs its replicas in one process,
  * with the heap that the start script chooses, or each in a process of an earlier release.
  */
-final class SharedProcessCluster implements AutoCloseable {
+public final class SharedProcessCluster implements AutoCloseable {
 
-    static final List<String> MACHINES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
+    public static final List<String> MACHINES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
 
-    final List<String> brokerGroups;
-    final ProcessCluster cli;
+    public final List<String> brokerGroups;
+    public final ProcessCluster cli;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Path directory;
@@ -41,7 +41,7 @@ final class SharedProcessCluster implements AutoCloseable {
     private final Map<String, List<BackgroundProgram>> processes = new HashMap<>();
 
     /** Writes each machine's file with the given top-level settings, and starts the name server. */
-    SharedProcessCluster(Path directory, int groups, String... settings) throws IOException {
+    public SharedProcessCluster(Path directory, int groups, String... settings) throws IOException {
         this.directory = directory;
         brokerGroups = IntStream.rangeClosed(1, groups)
                 .mapToObj(number -> "g" + number)
@@ -78,23 +78,32 @@ final class SharedProcessCluster implements AutoCloseable {
         for (String group : brokerGroups) {
             lines.add("  " + group + ":");
             lines.add("    hosts: [" + addresses(group) + "]");
-            lines.add("    dataDir: " + directory.resolve(machine).resolve(group));
+            lines.add("    dataDir: " + dataDirectory(machine, group));
         }
         Files.write(Files.createDirectories(directory.resolve(machine)).resolve("brokers.yaml"), lines);
     }
 
     /** Returns the client addresses of a broker group. */
-    String addresses(String group) {
+    public String addresses(String group) {
         return MACHINES.stream()
                 .map(machine -> machine + ":" + clientPort(group))
                 .collect(Collectors.joining(","));
+    }
+
+    public Path dataDirectory(String machine, String group) {
+        return directory.resolve(machine).resolve(group);
+    }
+
+    /** Returns the process of a machine that {@link #start} has started. */
+    public ProcessHandle process(String machine) {
+        return requireNonNull(processes.get(machine)).getFirst().handle();
     }
 
     private int clientPort(String group) {
         return port + 10 * (1 + brokerGroups.indexOf(group));
     }
 
-    void start(String machine) throws IOException {
+    public void start(String machine) throws IOException {
         var arguments = List.of(
                 "broker",
                 configOption(machine),
@@ -130,7 +139,7 @@ final class SharedProcessCluster implements AutoCloseable {
     }
 
     /** Asks the replicas first, because each run of the CLI takes CPU time from them. */
-    void awaitHealthy() {
+    public void awaitHealthy() {
         for (String machine : processes.keySet()) {
             for (String group : brokerGroups) {
                 var readiness = HttpRequest.newBuilder(

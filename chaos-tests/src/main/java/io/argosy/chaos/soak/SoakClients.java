@@ -55,7 +55,7 @@ final class SoakClients {
     private volatile boolean sending = true;
     private volatile boolean closed;
 
-    private interface Step {
+    interface Step {
         void run() throws Exception;
     }
 
@@ -207,9 +207,26 @@ final class SoakClients {
 
     private MessageTracker createTopic(String topic, int queues, String type) {
         cluster.runCli("topic", "create", topic, "--queues=" + queues, "--type=" + type);
+        return track(topic, queues);
+    }
+
+    /** Returns a new tracker for a topic that exists. */
+    MessageTracker track(String topic, int queues) {
         MessageTracker tracker = new MessageTracker(topic, queues);
         trackers.add(tracker);
         return tracker;
+    }
+
+    /** Repeats a send until {@link #finish}. {@link #close} closes the producer. */
+    void sendRepeatedly(MessageTracker tracker, AutoCloseable producer, Step send) {
+        resources.push(producer);
+        senders.add(startLoopThread(tracker, () -> sending, send));
+    }
+
+    /** Repeats a poll until {@link #close}, which then closes the consumer. */
+    void consumeRepeatedly(MessageTracker tracker, AutoCloseable consumer, Step poll) {
+        resources.push(consumer);
+        resources.push(startLoopThread(tracker, () -> !closed, poll)::join);
     }
 
     private void sendSequentially(MessageTracker tracker, Send send) {
@@ -241,12 +258,12 @@ final class SoakClients {
         return thread;
     }
 
-    private byte[] body(long number) {
+    byte[] body(long number) {
         return ByteBuffer.wrap(bodyTemplate.clone()).putLong(number).array();
     }
 
     /** Returns the number in a message body, or -1 if the body is corrupt. */
-    private long messageNumberOf(ByteBuffer body) {
+    long messageNumberOf(ByteBuffer body) {
         if (body.remaining() != BODY_BYTES) {
             return -1;
         }
