@@ -33,6 +33,7 @@ import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.proto.v1.ListChangesResponse;
+import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.NotedChange;
 import io.argosy.proto.v1.PurgeTopicRequest;
@@ -179,6 +180,10 @@ final class TenantIsolationTest {
         assertThat(call(QUERY_MESSAGE, signedFields("searcher", KEY_QUERY))).contains(CONFIDENTIAL_BODY);
         assertThat(call(VIEW_MESSAGE, signedFields("viewer", OFFSET_QUERY))).contains(CONFIDENTIAL_BODY);
         assertThat(call(QUERY_MESSAGE, signedFields(user, KEY_QUERY))).contains("lacks the permission");
+        assertThat(server.adminChannel()
+                        .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
+                        .toString())
+                .contains(user, "topic:orders");
         assertThat(call(CONSUME_MESSAGE_DIRECTLY, signedFields(user, Map.of("consumerGroup", "billing"))))
                 .contains("lacks the permission");
 

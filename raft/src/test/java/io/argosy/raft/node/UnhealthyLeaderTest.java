@@ -50,6 +50,8 @@ class UnhealthyLeaderTest {
     private final List<DiskReplicaStore> stores = new ArrayList<>();
     private final List<Throwable> failures = new ArrayList<>();
     private long nowNanos;
+    private boolean firstDiskHangs;
+    private boolean hasHangingWrite;
 
     /** Of three replicas, the first one leads and has a small disk. */
     @BeforeEach
@@ -120,7 +122,9 @@ class UnhealthyLeaderTest {
             nowNanos += TIMING.tick().toNanos() / 2;
             for (SteppedReplica replica : replicas) {
                 replica.stepEventLoop(false);
-                if (replica.gatherWrites()) {
+                if (firstDiskHangs && replica == firstReplica()) {
+                    hasHangingWrite = hasHangingWrite || replica.gatherWrites();
+                } else if (replica.gatherWrites()) {
                     replica.performWrites();
                 } else {
                     replica.stepIdleWriter();
@@ -163,6 +167,19 @@ class UnhealthyLeaderTest {
         assertAnotherReplicaBecomesLeader();
 
         assertThat(firstReplica().status().diskFull()).isTrue();
+    }
+
+    @Test
+    @Tag("R34")
+    void proposalOfALeaderWhoseDiskHangsEndsAsIndeterminate() {
+        firstDiskHangs = true;
+        long startNanos = nowNanos;
+
+        assertThat(propose(firstReplica(), 1)).isInstanceOf(ProposeResult.Indeterminate.class);
+
+        assertThat(nowNanos - startNanos)
+                .isLessThan(TIMING.electionMin().multipliedBy(11).toNanos());
+        assertAnotherReplicaBecomesLeader();
     }
 
     @Test

@@ -58,8 +58,9 @@ class LoginTest {
                 case "user whoami" -> "{\"user\": \"" + user + "\", \"access\": \"" + accessMode + "\"}";
                 case "cluster status --no-groups" -> "{\"healthy\": true, \"groups\": []}";
                 case "topic list" -> "{\"items\": [" + topics + "]}";
-                case "group list" ->
-                    user.isEmpty() ? "{\"items\": [{\"name\": \"payroll\", \"lag\": 7}]}" : "{\"items\": []}";
+                case "group list" -> user.isEmpty() ? """
+                            {"items": [{"name": "payroll", "lag": 7}, {"name": "billing", "done": 1, "topics": ["orders", "salaries"]}]}""" : """
+                            {"items": [{"name": "billing", "done": 1, "topics": ["orders", "(hidden, id 2)"]}]}""";
                 default -> json ? "{}" : "done";
             };
             return new ChangeOutput(0, out, "");
@@ -146,8 +147,9 @@ class LoginTest {
         JsonNode topics = json(get("/api/topics", csrfToken, cookie));
         assertThat(topics.path("items").findValuesAsText("name")).containsExactly("orders");
         assertThat(topics.path("user").asText()).isEqualTo("anna");
-        assertThat(json(get("/api/groups", csrfToken, cookie)).path("all").asInt())
-                .isZero();
+        assertThat(get("/api/groups", csrfToken, cookie).body())
+                .contains("billing", "(hidden, id 2)")
+                .doesNotContain("salaries", "payroll");
         assertThat(get("/api/find?text=a", csrfToken, cookie).body()).doesNotContain("salaries", "payroll");
 
         assertThat(json(post("/api/run", "{\"words\": [\"group\", \"resume\", \"billing\"]}", csrfToken, cookie))

@@ -15,6 +15,8 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminStatus;
@@ -142,14 +144,17 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             return false;
         }
         long start = Math.max(queue.baseOffset(), index.minOffset(queue.topicId(), queue.queueId()));
-        long undelivered = groupTable()
-                .copyProgress(new GroupQueueKey(group, queue.topicId(), queue.queueId()))
-                .map(progress -> progress.nextUndelivered(start))
-                .orElse(start);
-        return index.history()
+        long end = index.history()
                 .lastOffloadedExtent(queue.topicId(), queue.queueId())
-                .filter(extent -> undelivered < extent.endOffset())
-                .isPresent();
+                .map(HistoryExtent::endOffset)
+                .orElse(0L);
+        // A message that waits for its download can have a lease without having been delivered.
+        return start < end
+                && groupTable()
+                        .copyProgress(new GroupQueueKey(group, queue.topicId(), queue.queueId()))
+                        .filter(progress -> progress.countUnacked(start, end)
+                                > progress.countLeases(start, end, Lease::wasDelivered))
+                        .isPresent();
     }
 
     private void describeGroupAfterProgressApplied(

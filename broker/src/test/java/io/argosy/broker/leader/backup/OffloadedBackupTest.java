@@ -42,7 +42,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -204,6 +206,36 @@ final class OffloadedBackupTest {
     }
 
     /** <a href="https://github.com/milvus-io/milvus/issues/21731">A collector that trusted an incomplete list.</a> */
+    @Test
+    void failedUploadEndsTheOnesThatWaitBehindIt() throws IOException {
+        enableBackup();
+        List<HistoryFileName> staged = List.of(stage("a"), stage("b"), stage("c"), stage("d"));
+        store.setFaults(inHistory(Operation.CREATE, Fault.DROP_REQUEST));
+
+        var uploads =
+                staged.stream().map(replica.archiver.offloadStore()::upload).toList();
+        replica.runFor(SETTLE_TIME);
+
+        assertThatThrownBy(uploads.getFirst()::join).hasCauseInstanceOf(IOException.class);
+        assertThatThrownBy(uploads.getLast()::join).hasCauseInstanceOf(CancellationException.class);
+    }
+
+    @Test
+    void uploadThatHangsFailsAndIsReported() throws IOException {
+        enableBackup();
+        HistoryFileName name = stage("a");
+        var hasHung = new AtomicBoolean();
+        store.setFaults((operation, key) -> {
+            if (operation == Operation.CREATE && key.contains("/history/") && !hasHung.getAndSet(true)) {
+                replica.runFor(ofMinutes(4));
+            }
+            return Fault.NONE;
+        });
+
+        assertThat(upload(name)).isCompletedExceptionally();
+        assertThat(replica.archiver.offloadStore().problem()).get().asString().contains("has not finished an upload");
+    }
+
     @Test
     void garbageCollectionSparesFilesThatOnlyTheManifestLists() throws IOException {
         enableBackup();

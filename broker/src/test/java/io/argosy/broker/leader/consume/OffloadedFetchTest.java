@@ -5,6 +5,7 @@ import static io.argosy.broker.leader.history.OffloadFixture.DOWNLOAD_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecordReader.QueueRead;
+import io.argosy.broker.api.RecordReader.Target;
 import io.argosy.broker.leader.history.OffloadFixture;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.records.TestRecordBatch;
@@ -66,6 +67,23 @@ class OffloadedFetchTest {
         assertThat(offsets).containsOnly(2);
         assertThat(offload.peakBytes()).isLessThanOrEqualTo(limitBytes);
         assertThat(offload.downloads).hasSizeLessThanOrEqualTo(records * 3 / 2);
+    }
+
+    /** The highest time belongs to a deleted record, so the search reads each batch that may have the wanted time. */
+    @Test
+    void lookupByTimeContinuesAfterEachDownload() throws IOException {
+        int files = 6;
+        for (int file = 0; file < files; file++) {
+            broker.publish(
+                    TestRecordBatch.of().add(file == 0 ? 99 : file, null, null).add(file, null, null), 0);
+            offload.offloadLog();
+        }
+        broker.leader.commit(new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(1, 0, 1))));
+        offload.limitToFiles(1);
+
+        assertThat(outcomeOf(broker.find(Target.TIME, files - 1))).isEqualTo("10@5");
+
+        assertThat(offload.downloads).doesNotHaveDuplicates();
     }
 
     @Test

@@ -21,10 +21,12 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -316,20 +318,7 @@ final class OffloadCommandsTest {
 
     @Test
     void aMissingObjectFailsASearchAndIsAHealthIssueUntilItIsRestored() throws IOException {
-        var state = BrokerInternals.stateOf(broker());
-        int topicId = state.topics().topic("orders").orElseThrow().topicId();
-        String name = state.history()
-                .extentAtOrAfter(topicId, 0, 100)
-                .orElseThrow()
-                .file()
-                .name()
-                .toString();
-        Path object;
-        try (Stream<Path> objects = Files.walk(site.backupDir().resolve("g1"))) {
-            object = objects.filter(path -> path.getFileName().toString().startsWith(name))
-                    .findFirst()
-                    .orElseThrow();
-        }
+        Path object = anObjectOfOrders();
         Path moved = Files.move(object, root.resolve("moved"));
         try {
             // An earlier test's reading ahead can still cache the file, and a busy machine can miss the timeout.
@@ -349,5 +338,42 @@ final class OffloadCommandsTest {
 
         awaitCommand().untilAsserted(() -> site.runOk("message query orders --key round" + timeRange));
         site.runOk("cluster status");
+    }
+
+    @Test
+    void consumingUntilTheEndIsIncompleteWhileTheStoreFails() throws IOException {
+        Path object = anObjectOfOrders();
+        Path moved = Files.move(object, root.resolve("moved"));
+        try {
+            // A link to itself fails each read, without proving that the object is missing.
+            Files.createSymbolicLink(object, object);
+            var attempt = new AtomicInteger();
+            // An earlier test's reading ahead can still cache the file.
+            awaitCommand().untilAsserted(() -> {
+                emptyCache();
+                site.run("consume orders --until-end --quiet --timeout 3s --group waiting-" + attempt.incrementAndGet())
+                        .assertFailed(CliExitCodes.PARTIAL, "topic orders has more messages, which are offloaded");
+            });
+        } finally {
+            Files.move(moved, object, StandardCopyOption.REPLACE_EXISTING);
+        }
+
+        site.runOk("consume orders --until-end --quiet --group waiting-1");
+    }
+
+    private Path anObjectOfOrders() throws IOException {
+        var state = BrokerInternals.stateOf(broker());
+        int topicId = state.topics().topic("orders").orElseThrow().topicId();
+        String name = state.history()
+                .extentAtOrAfter(topicId, 0, 100)
+                .orElseThrow()
+                .file()
+                .name()
+                .toString();
+        try (Stream<Path> objects = Files.walk(site.backupDir().resolve("g1"))) {
+            return objects.filter(path -> path.getFileName().toString().startsWith(name))
+                    .findFirst()
+                    .orElseThrow();
+        }
     }
 }
