@@ -62,6 +62,11 @@ record BrokerFiles(Optional<Path> file, Map<String, String> environment, List<St
         return sourcesOf(file.get(), flags).load(BrokerConfigKeys.ALL);
     }
 
+    /** Returns false for an empty file, as while it is being copied. */
+    boolean hasEntries() {
+        return !entryNames(file.orElseThrow()).isEmpty();
+    }
+
     /** Returns the names of the file's entries, and of the broker groups that complete files beside it define. */
     Set<String> brokerGroups() {
         Set<String> names = new TreeSet<>(entryNames(file.orElseThrow()));

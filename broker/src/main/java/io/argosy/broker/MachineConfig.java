@@ -73,6 +73,9 @@ public final class MachineConfig {
     }
 
     static MachineConfig read(BrokerFiles files) {
+        if (!files.hasEntries()) {
+            throw new ConfigException(List.of(files.file().orElseThrow() + " has no entries under 'groups'"));
+        }
         SortedMap<String, ResolvedConfig> replicas = new TreeMap<>();
         for (String name : files.brokerGroups()) {
             ResolvedConfig config = files.loadGroup(name);

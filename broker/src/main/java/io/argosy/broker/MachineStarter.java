@@ -147,7 +147,7 @@ final class MachineStarter implements ServerLauncher.Starter {
             return starter.start();
         }
 
-        /** A mistake in another broker group's file must not fail this replica's start or reload. */
+        /** A mistake in another broker group's file must not fail this replica's retry. */
         private Map<String, ResolvedConfig> replicasInProcess() {
             try {
                 return MachineConfig.read(files).resolved();

@@ -13,8 +13,10 @@ import io.argosy.server.process.ServerStartException;
 import java.nio.file.Files;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -57,8 +59,17 @@ final class ReplicaStarter implements ServerLauncher.Starter {
         FatalErrorHandler fatalErrors = environment.fatalErrors();
         BrokerConfig running =
                 restore.map(from -> RestoringBroker.withOrigin(bound, from)).orElse(bound);
-        Supplier<AutoCloseable> broker = () -> BrokerSupervisor.start(
-                () -> Broker.start(running, source, disk, clock, resources, fatalErrors), fatalErrors);
+        Set<String> others = new HashSet<>(config.groups().keySet());
+        others.addAll(source.replicasInProcess().get().keySet());
+        others.remove(bound.group());
+        var nameFile = new BrokerGroupNameFile(bound.dataDir());
+        nameFile.requireNotOf(others, bound.group());
+        Supplier<AutoCloseable> broker = () -> {
+            AutoCloseable started = BrokerSupervisor.start(
+                    () -> Broker.start(running, source, disk, clock, resources, fatalErrors), fatalErrors);
+            nameFile.write(bound.group());
+            return started;
+        };
         return restore.isEmpty()
                 ? broker.get()
                 : RestoringBroker.start(bound, restore.get(), disk, clock, resources, fatalErrors, broker);

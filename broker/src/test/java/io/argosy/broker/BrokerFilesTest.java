@@ -149,6 +149,14 @@ final class BrokerFilesTest {
     }
 
     @Test
+    void emptyFileIsInvalidAndRetiresNoReplica() throws IOException {
+        write("brokers.yaml", "");
+
+        assertThatThrownBy(() -> MachineConfig.read(files("brokers.yaml", "self=a")))
+                .hasMessageContaining("has no entries");
+    }
+
+    @Test
     void completeFileCountsForTheSharedDisk() throws IOException {
         write("broker-g1.yaml", COMPLETE_G1.replace("}", ", raft.maxBytes: 900TiB}"));
 

@@ -21,6 +21,7 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.GracefulGrpcShutdown;
+import io.argosy.wire.grpc.GrpcServerStart;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
@@ -156,7 +157,7 @@ public final class Namesrv implements AutoCloseable {
         builder.addService(registrations);
         builder.addService(new RoutesService(table));
         try {
-            Server server = builder.build().start();
+            Server server = GrpcServerStart.start(builder.build());
             lifecycle.onStop("registration", () -> GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE));
             return server;
         } catch (IOException e) {

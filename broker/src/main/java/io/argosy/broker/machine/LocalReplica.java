@@ -7,6 +7,8 @@ import io.argosy.server.process.ProcessShare;
 import io.argosy.wire.grpc.BrokerGroupLogContext;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -209,6 +211,7 @@ final class LocalReplica {
 
     private void startForOperator(ReplicaDefinition current) {
         requireReleasedDirectory();
+        requireNoOtherProcess(current.dataDir());
         try {
             StopMarker.of(definition.dataDir()).delete();
             StopMarker.of(current.dataDir()).delete();
@@ -219,6 +222,18 @@ final class LocalReplica {
         }
         retryDelay = RETRY_DELAY_MIN;
         launch(() -> current);
+    }
+
+    /** A replica that runs separately must keep its marker, or this process would take it back when the other one ends. */
+    private void requireNoOtherProcess(Path dataDir) {
+        if (!StopMarker.of(dataDir).exists() || !Files.exists(dataDir.resolve("LOCK"))) {
+            return;
+        }
+        try {
+            host.newDisk().lock(dataDir).close();
+        } catch (IOException e) {
+            throw new ReplicaControlException(brokerGroup + " was not started: " + e.getMessage(), e);
+        }
     }
 
     private void requireReleasedDirectory() {

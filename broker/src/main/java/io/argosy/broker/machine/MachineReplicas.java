@@ -39,6 +39,9 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
     /** Changed only under this object's monitor. */
     private final Map<String, LocalReplica> replicas = new ConcurrentSkipListMap<>();
 
+    /** The weights of one reading of the configuration, which only make sense together. Guarded by this object's monitor. */
+    private final Map<String, Long> configuredWeights = new TreeMap<>();
+
     /** @param configuration reads the configuration again, and throws {@link ConfigException} if it is invalid */
     MachineReplicas(
             List<ReplicaDefinition> definitions,
@@ -48,6 +51,7 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
         this.configuration = configuration;
         this.disks = disks;
         this.stateCache = new SharedStateCache(stateCacheBytes);
+        adoptWeights(definitions);
         add(definitions);
         all().forEach(LocalReplica::markStartingUnlessStopped);
     }
@@ -182,13 +186,14 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
         Map<String, ReplicaDefinition> defined = new TreeMap<>();
         configuration.get().forEach(definition -> defined.put(definition.brokerGroup(), definition));
         synchronized (this) {
+            adoptWeights(defined.values());
             for (LocalReplica replica : all()) {
                 if (!defined.containsKey(replica.brokerGroup())
                         && !replica.condition().isActive()) {
                     log.info("forgot a replica, because {}", notConfigured(replica.brokerGroup()));
                     replicas.remove(replica.brokerGroup());
                     var _ = replica.close();
-                    divideHeap(List.of());
+                    divideHeap();
                 }
             }
         }
@@ -199,15 +204,22 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
         for (ReplicaDefinition definition : definitions) {
             replicas.computeIfAbsent(definition.brokerGroup(), name -> new LocalReplica(definition, this));
         }
-        divideHeap(definitions);
+        divideHeap();
     }
 
-    /** @param starting the definitions that are about to replace those of the latest starts */
-    private void divideHeap(List<ReplicaDefinition> starting) {
+    private synchronized void adoptWeights(Collection<ReplicaDefinition> definitions) {
+        configuredWeights.clear();
+        definitions.forEach(definition -> configuredWeights.put(definition.brokerGroup(), definition.memoryWeight()));
+    }
+
+    /** A replica that the configuration no longer has counts as an average one. */
+    private void divideHeap() {
+        long average = (long) configuredWeights.values().stream()
+                .mapToLong(Long::longValue)
+                .average()
+                .orElse(1);
         Map<String, Long> weights = new TreeMap<>();
-        all().forEach(replica ->
-                weights.put(replica.brokerGroup(), replica.definition().memoryWeight()));
-        starting.forEach(definition -> weights.put(definition.brokerGroup(), definition.memoryWeight()));
+        replicas.keySet().forEach(name -> weights.put(name, configuredWeights.getOrDefault(name, average)));
         double total = weights.values().stream().mapToLong(Long::longValue).sum();
         all().forEach(replica -> replica.setShare(weights.getOrDefault(replica.brokerGroup(), 0L) / total));
     }

@@ -17,6 +17,7 @@ import io.argosy.proto.v1.SyncStandbyResponse;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.GracefulGrpcShutdown;
+import io.argosy.wire.grpc.GrpcServerStart;
 import io.argosy.wire.name.HostPortFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
@@ -54,10 +55,9 @@ public final class RestoreListener implements AutoCloseable {
             throws IOException {
         this.replica = replica;
         ServerBuilder<?> builder = authenticator.serverBuilder(listen, REQUEST_BYTES_MAX);
-        server = builder.addService(adminService())
+        server = GrpcServerStart.start(builder.addService(adminService())
                 .addService(new StandbyService())
-                .build()
-                .start();
+                .build());
     }
 
     private ServerServiceDefinition adminService() {

@@ -230,6 +230,34 @@ final class MachineReplicasTest {
         assertThat(g1.resources).singleElement().matches(given -> given.share().heapBytes() == heap / 2);
     }
 
+    @Test
+    void restartOfOneReplicaAppliesTheNewWeightsOfAll() {
+        startBoth();
+        for (int i = 0; i < 2; i++) {
+            Server edited = new Server("g" + (i + 1));
+            edited.weight = 10;
+            configured.set(i, edited);
+        }
+
+        replicas.start(replicas.checkedDefinitions(List.of("g1"), true), true).join();
+
+        assertThat(replica("g2").heapBytes()).isEqualTo(replica("g1").heapBytes());
+    }
+
+    @Test
+    void replicaThatRunsSeparatelyKeepsItsMarker() throws IOException {
+        startBoth();
+        replicas.stop(List.of("g2")).join();
+
+        try (Closeable _ = new FileSystemDisk().lock(g2.dataDir())) {
+            assertThatThrownBy(() -> replicas.start(List.of(g2), false).join())
+                    .hasMessageContaining("g2 was not started");
+        }
+
+        assertThat(stateOf("g2")).isEqualTo(State.STOPPED);
+        assertThat(directory.resolve("g2.stopped")).exists();
+    }
+
     private void startBoth() {
         replicas.startAll();
         awaitState("g1", State.RUNNING);

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -43,6 +44,9 @@ public final class FileSystemDisk implements Disk {
     private static final int READ_BYTES_MAX = 1 << 20;
 
     private static final Path BOOT_ID_FILE = Path.of("/proc/sys/kernel/random/boot_id");
+
+    /** Closing any channel of a file releases the process's POSIX lock on it, so a second attempt must not open the file. */
+    private static final Set<Path> lockedDirectories = ConcurrentHashMap.newKeySet();
 
     private static final char REPLACEMENT_CHAR = '\uFFFD';
 
@@ -155,6 +159,29 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public Closeable lock(Path directory) throws IOException {
+        Path realPath = directory.toRealPath();
+        if (!lockedDirectories.add(realPath)) {
+            throw inUse(directory);
+        }
+        try {
+            FileChannel channel = lockFileIn(directory);
+            var isReleased = new AtomicBoolean();
+            return () -> {
+                try {
+                    channel.close();
+                } finally {
+                    if (!isReleased.getAndSet(true)) {
+                        lockedDirectories.remove(realPath);
+                    }
+                }
+            };
+        } catch (IOException | RuntimeException e) {
+            lockedDirectories.remove(realPath);
+            throw e;
+        }
+    }
+
+    private static FileChannel lockFileIn(Path directory) throws IOException {
         Path file = directory.resolve("LOCK");
         FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
         try {
@@ -163,14 +190,17 @@ public final class FileSystemDisk implements Disk {
                 return channel;
             }
         } catch (OverlappingFileLockException e) {
-            // Another store in this process holds the directory's lock. Fall through to the same error as for another
-            // process.
+            // This process holds the lock through another mount or class loader. Report it as for another process.
         } catch (IOException e) {
             channel.close();
             throw new IOException("cannot lock " + file, e);
         }
         channel.close();
-        throw new StoreLockedException(
+        throw inUse(directory);
+    }
+
+    private static StoreLockedException inUse(Path directory) {
+        return new StoreLockedException(
                 "data directory " + directory + " is in use by a running replica and cannot be shared");
     }
 

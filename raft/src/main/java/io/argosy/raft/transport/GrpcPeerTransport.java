@@ -29,6 +29,7 @@ import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.auth.PlaintextAccess;
 import io.argosy.wire.grpc.AlignedTasks;
 import io.argosy.wire.grpc.DaemonThreads;
+import io.argosy.wire.grpc.GrpcServerStart;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.grpc.PeerEventLoops;
@@ -179,7 +180,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         builder.addService(MarshallerOverrides.withAliasingMarshaller(new RaftPeerService().bindService()));
         builder.fallbackHandlerRegistry(extraServices);
         try {
-            server = Optional.of(builder.build().start());
+            server = Optional.of(GrpcServerStart.start(builder.build()));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot listen for peers at " + config.listenAddress(), e);
         }

@@ -40,6 +40,7 @@ final class MachineProcessTest {
             diskFailureStopsOnlyItsReplica(cluster);
             stopOutlastsARestartOfTheProcess(cluster);
             planNamesTheCommandThatStartsAStoppedReplica(cluster);
+            exchangedDirectoryIsRejected(cluster);
             invalidFileRestartsNothing(cluster);
             newEntryIsAddedAndRetired(cluster);
 
@@ -98,6 +99,28 @@ final class MachineProcessTest {
         cluster.replica("start --all", 2).assertSucceeded();
         assertThat(cluster.directoryOf(2).resolve("g1.stopped")).doesNotExist();
         cluster.awaitReady();
+    }
+
+    private static void exchangedDirectoryIsRejected(InJvmMachines cluster) throws Exception {
+        cluster.replica("stop --all", 3).assertSucceeded();
+        exchangeDirectories(cluster);
+
+        cluster.replica("start --all", 3);
+        assertThat(cluster.get(3, "/readyz").body())
+                .contains(
+                        "g1: failed with code 6",
+                        "belongs to broker group g2, not g1",
+                        "belongs to broker group g1, not g2");
+
+        exchangeDirectories(cluster);
+        cluster.replica("start --all", 3).assertSucceeded();
+        cluster.awaitReady();
+    }
+
+    private static void exchangeDirectories(InJvmMachines cluster) throws IOException {
+        Path aside = Files.move(cluster.dataDir(3, "g1"), cluster.directoryOf(3).resolve("aside"));
+        Files.move(cluster.dataDir(3, "g2"), cluster.dataDir(3, "g1"));
+        Files.move(aside, cluster.dataDir(3, "g2"));
     }
 
     private void planNamesTheCommandThatStartsAStoppedReplica(InJvmMachines cluster) throws Exception {

@@ -19,6 +19,7 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.BlockingRpcExecutor;
 import io.argosy.wire.grpc.GracefulGrpcShutdown;
+import io.argosy.wire.grpc.GrpcServerStart;
 import io.argosy.wire.route.Placement;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
@@ -113,7 +114,7 @@ public final class AdminListener implements AutoCloseable {
                 new NameRedactor(dependencies.topics()),
                 new AdminPermissionInterceptor(rpcTable),
                 new AdminAuthInterceptors.UserAuthInterceptor(authorizer));
-        server = builder.build().start();
+        server = GrpcServerStart.start(builder.build());
     }
 
     /** Returns why a request is too large. One with messages has the limit of a send. */

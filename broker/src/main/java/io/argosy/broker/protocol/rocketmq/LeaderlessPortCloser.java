@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.rocketmq;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.wire.grpc.GrpcServerStart;
 import io.grpc.Server;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -89,7 +90,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     /** @throws IOException if the port cannot be bound */
     public synchronized void start() throws IOException {
-        Server server = serverFactory.apply(address).start();
+        Server server = GrpcServerStart.start(serverFactory.apply(address));
         openServer = Optional.of(server);
         // Replace port 0 with the bound port, so that reopening uses the same port.
         address = new InetSocketAddress(address.getAddress(), server.getPort());
@@ -213,7 +214,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     private void openForTheFirstTime() {
         try {
-            openServer = Optional.of(serverFactory.apply(address).start());
+            openServer = Optional.of(GrpcServerStart.start(serverFactory.apply(address)));
             log.info("client port open port={}", address.getPort());
             firstOpening.complete(null);
         } catch (IOException | RuntimeException e) {
@@ -225,7 +226,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     private void reopen(View view) {
         try {
-            openServer = Optional.of(serverFactory.apply(address).start());
+            openServer = Optional.of(GrpcServerStart.start(serverFactory.apply(address)));
             log.info("client port open again port={} term={}", address.getPort(), view.term());
         } catch (IOException e) {
             // The previous listening socket may not be released yet.
