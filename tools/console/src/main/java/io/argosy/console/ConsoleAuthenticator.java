@@ -27,6 +27,7 @@ import java.util.function.Supplier;
 final class ConsoleAuthenticator {
 
     private final BooleanSupplier requiresLogin;
+    private final BooleanSupplier clusterDown;
     private final AccessTokenAuthenticator tokenAuthenticator;
     private final Access tokenAccess;
     private final LoginSessionStore sessions;
@@ -44,6 +45,7 @@ final class ConsoleAuthenticator {
      */
     ConsoleAuthenticator(
             BooleanSupplier requiresLogin,
+            BooleanSupplier clusterDown,
             AccessTokenAuthenticator tokenAuthenticator,
             ConsoleApiHandler apiHandlerForAccessToken,
             LoginSessionStore sessions,
@@ -52,6 +54,7 @@ final class ConsoleAuthenticator {
             Optional<CompanyLogin.Context> company,
             PendingLogins pendingLogins) {
         this.requiresLogin = requiresLogin;
+        this.clusterDown = clusterDown;
         this.tokenAuthenticator = tokenAuthenticator;
         this.tokenAccess = new Access(
                 apiHandlerForAccessToken,
@@ -132,7 +135,9 @@ final class ConsoleAuthenticator {
                 // falls back to the identity in the console's own TLS certificate.
                 return JsonResponse.error(403, "there is no such user");
             }
-            return startSession(exchange, new Access(userHandlerFactory.apply(user, backend), caller));
+            return startSession(
+                    exchange,
+                    new SecretLogin(backend, new Access(userHandlerFactory.apply(user, backend), caller), clusterDown));
         });
     }
 

@@ -81,6 +81,7 @@ public final class WebConsoleServer implements AutoCloseable {
         };
         this.auth = new ConsoleAuthenticator(
                 poller::requiresLogin,
+                () -> poller.snapshot().clusterDown(),
                 tokenAuthenticator,
                 new ConsoleApiHandler(poller, poller::snapshot, backend, "", changeRunner, clock),
                 new LoginSessionStore(clock, random, http.getAddress().getPort()),

@@ -38,6 +38,7 @@ class LoginTest {
     private final Queue<String> executedCommands = new ConcurrentLinkedQueue<>();
     private final HttpClient http = HttpClient.newHttpClient();
     private volatile Instant now = Instant.parse("2026-01-31T08:00:00Z");
+    private volatile String deletedUser = "nobody";
     private volatile String accessMode = "log";
 
     @AutoClose
@@ -50,7 +51,7 @@ class LoginTest {
     private ConsoleBackend backendFor(String user, String secret) {
         return ScriptedCluster.backend((words, json) -> {
             executedCommands.add(user + ": " + String.join(" ", words));
-            if (!secret.equals("right")) {
+            if (!secret.equals("right") || user.equals(deletedUser)) {
                 return new ChangeOutput(4, "", "argosy: there is no user '" + user + "' with this secret");
             }
             String topics = "{\"name\": \"orders\"}" + (user.isEmpty() ? ", {\"name\": \"salaries\"}" : "");
@@ -93,6 +94,16 @@ class LoginTest {
         assertThat(set).contains("HttpOnly", "SameSite=Strict").doesNotContain("Path", "Secure");
         cookie = set.replaceFirst(";.*", "");
         csrfToken = json(in).path("key").asText();
+    }
+
+    @Test
+    void sessionEndsWithItsUser() throws Exception {
+        logIn();
+        assertThat(get("/api/topics", csrfToken, cookie).statusCode()).isEqualTo(200);
+
+        deletedUser = "anna";
+
+        assertThat(get("/api/topics", csrfToken, cookie).statusCode()).isEqualTo(401);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.argosy.cli.migrate;
 
+import static java.util.Objects.requireNonNull;
+
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.BrokerMapping.Part;
 import io.argosy.cli.migrate.BrokerMapping.Segment;
@@ -37,15 +39,29 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                         partsOf(topic, source.segmentsOf(topic), brokerGroups, existing)));
         CommandFailure.rejectIfPresent(layout.drainProblem(draining));
         CommandFailure.rejectIfPresent(layout.broadcastProblem());
-        CreateTopicRequest definition = source.definitionOf(
-                topic, layout.parts(), existing.stream().findFirst().map(TargetTopic::info));
+        CreateTopicRequest.Builder definition =
+                source
+                        .definitionOf(
+                                topic,
+                                layout.parts(),
+                                existing.stream().findFirst().map(TargetTopic::info))
+                        .toBuilder();
+        if (existing.isEmpty()) {
+            source.retentionOf(
+                            topic,
+                            broker -> requireNonNull(source.source().brokers().get(broker))
+                                    .settings())
+                    .ifPresent(time -> definition.setRetentionMillis(time.toMillis()));
+        }
         existing.forEach(part -> CommandFailure.rejectIfPresent(problemOf(part, layout)
                 .map(problem -> part + " " + problem
                         + " delete the topic with 'argosy topic delete --permanent "
                         + ShellQuoting.quoteLastArgument(topic)
                         + "', or copy only other topics")));
         return new Start(
-                definition, source.settingsOf(topic).values().iterator().next().clientPermission(), layout);
+                definition.build(),
+                source.settingsOf(topic).values().iterator().next().clientPermission(),
+                layout);
     }
 
     /** A plan without {@code --map} lets {@code apply} choose the broker group of each topic, and the copy accepts that choice. */

@@ -10,6 +10,8 @@ import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.TopicRetention;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -20,11 +22,14 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The settings of RocketMQ's topics, by broker and name, as of one request to each broker. */
 public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String, SourceTopic>> byBroker) {
+
+    private static final long RETENTION_HOURS_MAX = 3660 * 24;
 
     public static SourceTopics of(SourceCluster source) {
         Map<String, NavigableMap<String, SourceTopic>> byBroker = new ConcurrentHashMap<>();
@@ -51,6 +56,16 @@ public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String
             }
         });
         return settings;
+    }
+
+    /** Returns the longest {@code fileReservedTime} of the topic's brokers, if they report one. */
+    public Optional<Duration> retentionOf(String topic, Function<String, Map<String, String>> settingsOfBroker) {
+        return settingsOf(topic).keySet().stream()
+                .map(broker -> settingsOfBroker.apply(broker).getOrDefault("fileReservedTime", ""))
+                .filter(hours -> hours.matches("[1-9]\\d{0,9}"))
+                .map(Long::parseLong)
+                .max(Long::compare)
+                .map(hours -> hours > RETENTION_HOURS_MAX ? TopicRetention.FOREVER : Duration.ofHours(hours));
     }
 
     /** Returns whether the broker has answered, and has no such topic. */

@@ -99,6 +99,17 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void topicThatTheCopyCreatesKeepsTheRetentionOfRocketMq() {
+        a().settings.put("fileReservedTime", "720");
+        a().create(topic, 1);
+
+        follow();
+
+        assertThat(part("g1").info().getRetentionMillis())
+                .isEqualTo(Duration.ofDays(30).toMillis());
+    }
+
+    @Test
     void copyIsClosedToClientsWhateverItsSettingsSay() {
         a().create(topic, 1).send(topic, 0, 1);
         follow();

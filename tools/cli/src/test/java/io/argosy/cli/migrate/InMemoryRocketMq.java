@@ -98,6 +98,7 @@ final class InMemoryRocketMq implements SourceCluster {
 
     final class Broker implements SourceBroker, PendingMessages {
 
+        final Map<String, String> settings = new ConcurrentHashMap<>();
         final NavigableMap<String, SourceTopic> topics = new ConcurrentSkipListMap<>();
         final Map<String, List<SourceBroker.Consumer>> consumers = new ConcurrentHashMap<>();
         final Set<Map.Entry<String, SourceQueue>> waitingPops = ConcurrentHashMap.newKeySet();
@@ -311,7 +312,7 @@ final class InMemoryRocketMq implements SourceCluster {
 
         @Override
         public Map<String, String> settings() {
-            return Map.of();
+            return settings;
         }
 
         @Override

@@ -8,6 +8,7 @@ import io.argosy.cli.migrate.source.SourceCluster;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.protocol.TopicRetention;
 import io.argosy.wire.topic.TopicSetting;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,8 +18,6 @@ import java.util.Set;
 
 /** Translates the topics of applications. Their permissions are set when their copies begin. */
 final class TopicsPlanner {
-
-    private static final long RETENTION_HOURS_MAX = 3660 * 24;
 
     private final MigrationPlan plan;
     private final SourceCluster source;
@@ -85,12 +84,8 @@ final class TopicsPlanner {
         } else if (definition.getOrdered()) {
             entry.put(TopicSetting.ORDERED.key(), true);
         }
-        topics.settingsOf(name).keySet().stream()
-                .map(broker -> settingsByBroker.getOrDefault(broker, Map.of()).getOrDefault("fileReservedTime", ""))
-                .filter(hours -> hours.matches("[1-9]\\d{0,9}"))
-                .mapToLong(Long::parseLong)
-                .max()
-                .ifPresent(hours ->
-                        entry.put(TopicSetting.RETENTION.key(), hours > RETENTION_HOURS_MAX ? "forever" : hours + "h"));
+        topics.retentionOf(name, broker -> settingsByBroker.getOrDefault(broker, Map.of()))
+                .map(time -> time.equals(TopicRetention.FOREVER) ? "forever" : time.toHours() + "h")
+                .ifPresent(text -> entry.put(TopicSetting.RETENTION.key(), text));
     }
 }

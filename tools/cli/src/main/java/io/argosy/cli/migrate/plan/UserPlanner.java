@@ -24,6 +24,7 @@ final class UserPlanner {
     private final MigrationPlan plan;
     private final SecretFiles secrets;
     private final Set<String> newDeadLetterReaders = new TreeSet<>();
+    private final Set<String> formerDeadLetterReaders = new TreeSet<>();
 
     UserPlanner(MigrationPlan plan, SecretFiles secrets) {
         this.plan = plan;
@@ -56,6 +57,13 @@ final class UserPlanner {
                     "in Argosy, 'subscribe group:NAME' also allows reading that consumer group's dead-letter queue;"
                             + " these users gain that: " + String.join(", ", newDeadLetterReaders));
         }
+        if (!formerDeadLetterReaders.isEmpty()) {
+            plan.omit(
+                    "access to all dead-letter queues",
+                    "",
+                    "in Argosy, 'subscribe topic:*' excludes them, and each needs 'subscribe group:NAME'; these users lose"
+                            + " those of other consumer groups: " + String.join(", ", formerDeadLetterReaders));
+        }
         addresses.forEach(address -> plan.omit(
                 "trusted address", address, "Argosy trusts no address; give its clients a user and permissions"));
     }
@@ -83,10 +91,12 @@ final class UserPlanner {
         entry.put("superuser", user.superuser());
         if (!user.superuser()) {
             permissionsOf(user).forEach(entry.putArray("permissions")::add);
-            if (!user.grants().contains(new Grant(Action.SUBSCRIBE, Resource.TOPIC, "", true))
-                    && user.grants().stream()
-                            .anyMatch(grant ->
-                                    grant.action() == Action.SUBSCRIBE && grant.resource() == Resource.GROUP)) {
+            if (user.grants().contains(new Grant(Action.SUBSCRIBE, Resource.TOPIC, "", true))) {
+                if (!user.grants().contains(new Grant(Action.SUBSCRIBE, Resource.GROUP, "", true))) {
+                    formerDeadLetterReaders.add(user.name());
+                }
+            } else if (user.grants().stream()
+                    .anyMatch(grant -> grant.action() == Action.SUBSCRIBE && grant.resource() == Resource.GROUP)) {
                 newDeadLetterReaders.add(user.name());
             }
         }

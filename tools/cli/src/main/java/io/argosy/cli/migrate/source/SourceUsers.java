@@ -98,7 +98,7 @@ public record SourceUsers(Map<String, SourceUser> byName, List<String> trustedAd
                 Resource.GROUP,
                         plainActions(
                                 Resource.GROUP, account.text("defaultGroupPerm").orElse("")));
-        boolean admin = Boolean.parseBoolean(account.text("admin").orElse(""));
+        boolean admin = account.text("admin").orElse("").matches("(?i)true|yes|on"); // RocketMQ reads YAML 1.1.
 
         Set<Grant> grants = new HashSet<>();
         List<String> exceptions = new ArrayList<>();

@@ -246,6 +246,20 @@ final class PlanCommandTest {
     }
 
     @Test
+    void lostAccessToDeadLettersIsListedAndYesMeansTrue() throws IOException {
+        Path file = Files.writeString(directory.resolve("plain_acl.yml"), """
+                accounts:
+                - {accessKey: root, secretKey: root-secret, admin: yes}
+                - {accessKey: reader, secretKey: reader-secret, defaultTopicPerm: SUB, groupPerms: [mine=SUB]}
+                """);
+
+        Run run = plan("-o json --plain-acl " + file);
+
+        assertThat(run.json().at("/config/users/root/superuser").asBoolean()).isTrue();
+        assertThat(run.err()).contains("these users lose those of other consumer groups: reader");
+    }
+
+    @Test
     void mistakesNameTheirRemedy() throws IOException {
         Path broken = Files.writeString(directory.resolve("broken.yml"), "accounts:\n- secretKey: \"hidden\n");
 
