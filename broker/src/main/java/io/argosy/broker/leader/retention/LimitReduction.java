@@ -2,6 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
+import io.argosy.broker.state.history.Offloading;
 import java.util.Map;
 import java.util.Optional;
 
@@ -23,6 +24,14 @@ record LimitReduction(SpacePolicy policy) {
         if (undeletableBytes > THRESHOLDS.undeletable() * policy.limits().limitBytes()) {
             return Optional.of(ByteSizes.format(undeletableBytes)
                     + " of messages must not be deleted, so sends to all topics could be rejected");
+        }
+        long compactedBytes = policy.backlogs().stream()
+                .filter(backlog -> !Offloading.appliesTo(backlog.topic()))
+                .mapToLong(TopicBacklog::undeletableBytes)
+                .sum();
+        if (compactedBytes > THRESHOLDS.undeletable() * policy.limits().localLimitBytes()) {
+            return Optional.of(ByteSizes.format(compactedBytes)
+                    + " of compacted topics must stay on the replicas, so sends to all topics could be rejected");
         }
         long pendingBytes =
                 policy.backlogs().stream().mapToLong(TopicBacklog::pendingBytes).sum();

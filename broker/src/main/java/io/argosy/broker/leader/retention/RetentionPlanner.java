@@ -19,6 +19,8 @@ final class RetentionPlanner {
     /** Bounds the time for which dropping the files of a large topic delays the other steps. */
     static final int DROPS_PER_ROUND_MAX = 64;
 
+    private static final double HELD_FOR_BACKUP_RATIO_MAX = 0.1;
+
     record Plan(RetentionStep step, RetentionAction action) {}
 
     private final StorageSnapshot storage;
@@ -159,11 +161,18 @@ final class RetentionPlanner {
         storage.topics().compacted().forEach((id, state) -> {
             if (state.schedule() == Compactor.Schedule.RUNNING
                     || (state.schedule() == Compactor.Schedule.DUE
-                            && !storage.topics().isExpirySuspended())) {
+                            && !storage.topics().isExpirySuspended()
+                            && !holdsTooMuchForBackup())) {
                 ids.add(id);
             }
         });
         return ids;
+    }
+
+    /** While the backup is behind, each pass leaves another copy of its topic on the disk. */
+    private boolean holdsTooMuchForBackup() {
+        return storage.bytesHeldForBackup()
+                > HELD_FOR_BACKUP_RATIO_MAX * storage.check().usableBytes();
     }
 
     private long logBytesOf(Set<Integer> topicIds) {

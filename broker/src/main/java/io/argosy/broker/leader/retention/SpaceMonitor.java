@@ -177,11 +177,13 @@ public final class SpaceMonitor {
                 (long) (StorageThresholds.THRESHOLDS.retained() * after.limits().limitBytes());
         String remedy = ". Shorten the retention or truncate topics first, or raise "
                 + (wanted.enabled() ? "--limit" : "raft.maxBytes");
-        if (after.limits().limitBytes() < before.limits().limitBytes() && after.retainedBytes() > keptBytes) {
-            return Optional.of(
-                    "it retains " + ByteSizes.format(after.retainedBytes()) + " of messages, but a storage limit of "
-                            + ByteSizes.format(after.limits().limitBytes()) + " keeps only "
-                            + ByteSizes.format(keptBytes) + remedy);
+        // Delayed and transactional messages count once they are due.
+        long storedBytes = after.retainedBytes()
+                + all.stream().mapToLong(TopicBacklog::pendingBytes).sum();
+        if (after.limits().limitBytes() < before.limits().limitBytes() && storedBytes > keptBytes) {
+            return Optional.of("it retains " + ByteSizes.format(storedBytes) + " of messages, but a storage limit of "
+                    + ByteSizes.format(after.limits().limitBytes()) + " keeps only "
+                    + ByteSizes.format(keptBytes) + remedy);
         }
         for (TopicBacklog backlog : all) {
             if (rejectsSends(after, backlog) && !rejectsSends(before, backlog)) {

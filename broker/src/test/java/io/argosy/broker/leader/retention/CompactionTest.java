@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.BrokerFixtures;
+import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.CompactionPolicy;
+import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishRecords;
@@ -151,6 +153,36 @@ class CompactionTest extends HistoryFixture {
         assertThat(leader.state.history().manifest().compactionOf(TOPIC).finishedMillis())
                 .as("no further pass")
                 .isEqualTo(finishedMillis);
+    }
+
+    @Test
+    void passesWaitInsteadOfFillingTheDiskWhileTheBackupIsBehind() {
+        leader.commit(new ConfigureBackup(now(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
+        createTopic(1);
+        for (int key = 0; key < 30; key++) {
+            send(key + "=" + "x".repeat(LIMIT_BYTES / 200));
+        }
+
+        for (int pass = 0; pass < 8; pass++) {
+            send("1=" + pass, "29=" + pass);
+            settleAfter(HOUR);
+        }
+
+        assertThat(leader.state.localHistory().sizeBytes()).isLessThan(LIMIT_BYTES / 2);
+        assertThat(leader.state.backup().current().gaps()).isEmpty();
+    }
+
+    @Test
+    void lowerLocalLimitThatACompactedTopicExceedsIsHarmfulWithOffloading() {
+        createTopic(Long.MAX_VALUE);
+        send("a=" + "x".repeat(LIMIT_BYTES / 5));
+        long unlimited = Long.MAX_VALUE / 4;
+        var limits = new StorageLimits(unlimited, 0, NamespaceReserves.NONE, true, LIMIT_BYTES / 5);
+
+        assertThat(new LimitReduction(new SpacePolicy(limits, TrimFixture.backlogs(leader))).harm())
+                .get()
+                .asString()
+                .contains("must stay on the replicas");
     }
 
     @Test

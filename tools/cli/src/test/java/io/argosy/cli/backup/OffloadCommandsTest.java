@@ -70,12 +70,16 @@ final class OffloadCommandsTest {
         site.runOk("backup offload on --broker-group g1 --local-log 2MiB --yes");
         site.runOk("topic create spread --queues 2 --broker-group g1,g2");
         site.runOk("topic create orders --queues 1 --retention 365d --broker-group g1");
+        site.runOk("topic create people --queues 3 --broker-group g1");
         site.runOk("topic create refunds --queues 1 --broker-group g1");
         site.runOk("topic create copies --queues 1 --retention 365d --broker-group g1");
         Instant start = site.clock().instant().minusSeconds(1);
         try (ArgosyClient client = site.client();
                 Producer named = client.producer().name("shop").build();
                 Producer producer = uncompressedProducer(client)) {
+            for (int queue = 0; queue < 3; queue++) {
+                site.runOk("produce people --key anna -m value --queue " + queue);
+            }
             named.send(message("refunds", "by name").id(CHOSEN_ID).build());
             producer.send(message("refunds", "failing").build());
             producer.send(message("refunds", "failing later").build());
@@ -153,6 +157,33 @@ final class OffloadCommandsTest {
         assertThat(site.backupStatuses().get(1).has("offloading")).isFalse();
         assertThat(offloading().has("limitBytes")).isFalse();
         site.runOk("backup offload off --broker-group g2").assertOutContains("g2 does not offload");
+    }
+
+    @Test
+    void limitMustHoldThePendingMessages() {
+        site.runOk("topic create later --queues 1 --broker-group g2");
+        try (ArgosyClient client = site.client();
+                Producer producer = uncompressedProducer(client)) {
+            Instant due = site.clock().instant().plusSeconds(86_400);
+            for (int i = 0; i < 40; i++) {
+                producer.send(
+                        message("later", " ".repeat(BODY_BYTES)).deliverAt(due).build());
+            }
+        }
+
+        site.run("backup offload on --broker-group g2 --limit 4MiB --yes")
+                .assertFailed(CliExitCodes.REJECTED, "raise --limit");
+    }
+
+    /** Runs last, because it brings a file back to the replica. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void tombstoneFindsTheOffloadedValuesOfANewlyCompactedTopic() {
+        site.runOk("topic alter people --cleanup-policy compact --immediately --yes");
+
+        assertThat(site.runOk("produce people --key anna --tombstone").err().lines())
+                .filteredOn(line -> line.contains("holds the key too"))
+                .hasSize(2);
     }
 
     @Test

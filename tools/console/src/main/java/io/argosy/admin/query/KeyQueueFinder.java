@@ -33,6 +33,9 @@ public record KeyQueueFinder(AdminClient admin, Group group, ByteString key, Con
         var request = FindMessagesRequest.newBuilder()
                 .setTopic(topic)
                 .setNewestFirst(true)
+                // Only a search with both ends covers the files that a newly compacted topic still has in the store.
+                .setFromMillis(1)
+                .setToMillis(Long.MAX_VALUE - 1)
                 .setKey(KafkaAttributes.label(key))
                 .setBinaryKey(key);
         long endNanos = System.nanoTime() + admin.timeout().toNanos();
