@@ -23,9 +23,11 @@ import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -129,6 +131,37 @@ final class ShareSessionsTest {
 
             assertThat(next.acquire(3)).containsExactly("2-2#2");
             assertThat(closing.closing().acknowledge(2, 2, ACCEPT)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+        }
+    }
+
+    @Test
+    void probesOfABackoffPassARecordAtItsLastAttempt() {
+        var settings = new ConsumerGroupSettings(
+                        Optional.of(2),
+                        Optional.of(List.of(Duration.ofSeconds(35))),
+                        Optional.empty(),
+                        Optional.empty())
+                .withAllFailPolicy(Optional.of(ConsumerGroupSettings.AllFailPolicy.WAIT));
+        commit(leader(), new ConfigureConsumerGroup(0, name, settings));
+        store(6);
+        try (var session = open("a")) {
+            assertThat(session.acquire(5)).containsExactly("0-4#1");
+            session.acknowledge(0, 4, RELEASE);
+            cluster.advanceTime(Duration.ofSeconds(31));
+            assertThat(session.acquire(1)).containsExactly("5-5#1");
+            session.acknowledge(5, 5, RELEASE);
+
+            Set<String> probes = new HashSet<>();
+            for (int i = 0; i < 3; i++) {
+                cluster.advanceTime(Duration.ofSeconds(40));
+                String probe = session.acquire(5).getFirst();
+                probes.add(probe);
+                int offset = probe.charAt(0) - '0';
+                session.acknowledge(offset, offset, RELEASE);
+            }
+
+            assertThat(probes).hasSize(3);
+            assertThat(deadLetterCount()).isZero();
         }
     }
 

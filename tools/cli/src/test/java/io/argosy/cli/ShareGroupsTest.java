@@ -520,6 +520,23 @@ final class ShareGroupsTest extends GrowingCluster {
 
     @Test
     @Order(1)
+    void queueThatIsAddedAfterASeekIsReadFromItsFirstMessage() throws Exception {
+        createTopic("grown --queues 1 --broker-group g1");
+        runOk("g1", "group create grown --from latest");
+        try (var client = client("g1");
+                var consumer = client.pullConsumer("grown").build()) {
+            consumer.assignTopic("grown");
+            assertThat(consumer.assigned()).map(consumer::position).containsExactly(0L);
+        }
+        TestClusters.awaitCommand().untilAsserted(() -> runOk("g1", "group seek grown grown --to-earliest"));
+        runOk("g1", "topic alter grown --queues 2 --yes");
+        TestClusters.awaitCommand().untilAsserted(() -> runOk("g1", "produce grown --queue 1 -m wanted"));
+
+        assertThat(runOk("g1", "consume grown --group grown --until-end").out()).contains("wanted");
+    }
+
+    @Test
+    @Order(1)
     void formerGroupOfOffsetCommittingConsumersCanBePausedInEveryBrokerGroup() throws Exception {
         create("switched");
         send("switched", "job", 0, 1, 2);
@@ -632,6 +649,26 @@ final class ShareGroupsTest extends GrowingCluster {
         try (var consumer = subscribe("outage", List.of("outage"))) {
             assertThat(poll(consumer, 3)).containsExactlyInAnyOrder("0 new", "1 new", "2 new");
             await().pollInSameThread().until(() -> consumer.poll(POLL).isEmpty() && lagOf("outage") == 0);
+        }
+    }
+
+    @Test
+    @Order(3)
+    void laterPartStartsAtItsFirstMessageWhileTheFirstHostIsDown() throws Exception {
+        String coordinator = coordinator();
+        String down = otherThanCoordinator();
+        createTopic("widened --queues 1 --pin --broker-group " + down);
+        try (var consumer = subscribe("widened", List.of("widened"))) {
+            awaitAssignment(consumer, "widened", 1);
+        }
+        runOk(coordinator, "topic spread widened --queues 1 --yes --broker-group " + coordinator);
+        send("widened", "new", 1);
+        kill(down, coordinator);
+        try (var consumer = subscribe("widened", List.of("widened"))) {
+            assertThat(poll(consumer, 1)).containsExactly("1 new");
+        } finally {
+            start(Integer.parseInt(down.substring(1)));
+            awaitAllLeaders();
         }
     }
 

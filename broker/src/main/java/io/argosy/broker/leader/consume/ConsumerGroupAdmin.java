@@ -223,7 +223,6 @@ public final class ConsumerGroupAdmin {
 
     private void proposeSeek(
             GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
-        long handlesFrom = term.nextUniqueLeaseNonce();
         // In a FIFO topic, an offset reset must not break ordering. Messages that consumers are still processing
         // therefore stay marked as in flight. This needs a minimum feature level, because older brokers cannot tell
         // such messages from those delivered after the reset.
@@ -239,6 +238,10 @@ public final class ConsumerGroupAdmin {
                 .topic(key.topicId())
                 .filter(topic -> offsets.size() < topic.queueCount())
                 .isPresent();
+        boolean leavesTopicUnread =
+                omitsQueues && before.values().stream().noneMatch(QueueProgress::fixesTopicStart) && !received;
+        long handlesFrom =
+                leavesTopicUnread ? QueueProgress.NONCE_OF_RESET_AMONG_UNREAD_QUEUES : term.nextUniqueLeaseNonce();
         offsets.forEach((queueId, offset) -> {
             var queue = new GroupQueueKey(key.group(), key.topicId(), queueId);
             var plan = new OffsetResetPlan(

@@ -102,7 +102,11 @@ record OffsetService(
      * It leaves the position of consumers that acknowledge single messages unchanged if they are active or ahead.
      */
     private ProgressChange progressChangeForPullCommit(GroupQueueKey queue, long offset) {
-        if (!shared.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
+        var key = new GroupTopicKey(queue.group(), queue.topicId());
+        if (passesAbandonedLease(queue, offset) && !shared.groups().hasLeasingConsumers(key)) {
+            return new ProgressChange.Skipped(offset);
+        }
+        if (!shared.term().isLoaded(key)) {
             QueueProgress progress = progressOf(queue);
             boolean onlyCommits = !progress.hasStartOffset()
                     || (!progress.hasLeases() && progress.pullOffset().orElse(0) >= progress.baseOffset());
@@ -111,6 +115,12 @@ record OffsetService(
             }
         }
         return new ProgressChange.PullCommitted(offset);
+    }
+
+    /** While a queue has a lease, its lag and retention ignore the committed offset. */
+    private boolean passesAbandonedLease(GroupQueueKey queue, long offset) {
+        return shared.dependencies().groupTable().nextLeased(queue, 0) < offset
+                && progressOf(queue).countLeases(0, Long.MAX_VALUE, lease -> lease.isInFlight(shared.nowMillis())) == 0;
     }
 
     private QueueProgress progressOf(GroupQueueKey queue) {

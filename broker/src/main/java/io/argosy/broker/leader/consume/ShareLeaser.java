@@ -115,7 +115,8 @@ record ShareLeaser(LeaderShareSession session, CallContext context, Request requ
             return List.of();
         }
         for (TopicView topic : topics) {
-            if (subscriptionOf(topic).orElseThrow().subscription.hasLastAttempt(queuesOf(topic))
+            if (!isInBackoff(topic)
+                    && subscriptionOf(topic).orElseThrow().subscription.hasLastAttempt(queuesOf(topic))
                     && hasTurn(topic, nowMillis)) {
                 return holdsMessages ? List.of() : leaseLastAttempt(topic);
             }
@@ -128,7 +129,8 @@ record ShareLeaser(LeaderShareSession session, CallContext context, Request requ
             int recordBytes = Math.max(1, subscriptionOf(topic).orElseThrow().averageMessageBytes);
             int fitting = (int) Math.min(recordsLeft, Math.max(leased.isEmpty() ? 1 : 0, bytesLeft / recordBytes));
             if (fitting > 0) {
-                LeasedBatch batch = leaseIn(topic, fitting, LastAttempts.EXCLUDED);
+                LeasedBatch batch =
+                        leaseIn(topic, fitting, isInBackoff(topic) ? LastAttempts.INCLUDED : LastAttempts.EXCLUDED);
                 if (!batch.isEmpty()) {
                     leased.add(new Leased(topic, batch));
                     recordsLeft -= batch.messageCount();
@@ -137,6 +139,11 @@ record ShareLeaser(LeaderShareSession session, CallContext context, Request requ
             }
         }
         return leased;
+    }
+
+    /** A probe spends no attempt, and the probes must try all messages in turn. */
+    private boolean isInBackoff(TopicView topic) {
+        return subscriptionOf(topic).orElseThrow().subscription.isInBackoff();
     }
 
     private List<Leased> leaseLastAttempt(TopicView topic) {

@@ -187,6 +187,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return !readyQueues.isEmpty();
     }
 
+    public boolean isInBackoff() {
+        return backoff.isActive();
+    }
+
     /** Returns whether one of the queues has a message for {@link LastAttempts#ONLY}. */
     public boolean hasLastAttempt(IntPredicate queueIds) {
         boolean allowsOneAttempt = leases.allowsOneAttempt();

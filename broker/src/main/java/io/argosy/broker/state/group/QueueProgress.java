@@ -21,6 +21,12 @@ import java.util.function.Predicate;
  */
 public final class QueueProgress {
 
+    /**
+     * The lowest valid receipt nonce after an offset reset that omits queues of an unread topic. Such a reset has no handles to
+     * invalidate, and the value tells it from the reset of a queue that was read. Real nonces begin with a Raft term.
+     */
+    public static final long NONCE_OF_RESET_AMONG_UNREAD_QUEUES = 1;
+
     private static final long NO_OFFSET = -1;
 
     private AckedOffsets acked;
@@ -94,7 +100,9 @@ public final class QueueProgress {
 
     /** A reset that omits queues of an unread topic stores a committed offset, and no start offset. */
     private boolean isResetAmongUnreadQueues() {
-        return !hasStartOffset && minValidReceiptNonce != 0 && pullOffset == baseOffset();
+        return !hasStartOffset
+                && minValidReceiptNonce == NONCE_OF_RESET_AMONG_UNREAD_QUEUES
+                && pullOffset == baseOffset();
     }
 
     public long baseOffset() {

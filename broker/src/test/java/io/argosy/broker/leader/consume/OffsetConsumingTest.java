@@ -296,6 +296,20 @@ class OffsetConsumingTest {
     }
 
     @Test
+    void pullCommitPassesTheExpiredLeaseOfAConsumerThatHasLeft() {
+        leader.publish(0, 1);
+        assertThat(leader.call("simple", ConsumingFixture.receiveRequest("g")).ids())
+                .hasSize(1);
+        leader.publish(0, 3);
+        leader.advanceTime(300_000);
+
+        commit(Protocol.PULL, 0, 3);
+
+        assertThat(lag()).isEqualTo(1);
+        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(3);
+    }
+
+    @Test
     void pullAndSimpleConsumersContinueAtEachOthersPosition() {
         leader.publish(0, 1);
         String handle =

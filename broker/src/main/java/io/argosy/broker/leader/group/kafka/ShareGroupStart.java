@@ -34,6 +34,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -213,7 +214,7 @@ final class ShareGroupStart {
     private CompletableFuture<Void> startHosts(List<Check> checks, BiConsumer<String, Part> onStarted) {
         coordinator.local.registry().setShareGroup(caller, group, true);
         Map<String, Long> sinceMillis = new HashMap<>();
-        subscribedMillis.forEach((topic, millis) -> sinceMillis.put(topic, chooseStartMillis(topic, millis, checks)));
+        locations.forEach(location -> sinceMillis.put(location.name(), chooseStartMillis(location, checks)));
         Map<String, List<Part>> confirmed = new HashMap<>();
         List<CompletableFuture<?>> starts = new ArrayList<>();
         for (Check check : checks) {
@@ -239,7 +240,8 @@ final class ShareGroupStart {
     }
 
     /** Returns the time at which the hosts without a position start; 0 for their first message. */
-    private long chooseStartMillis(String topic, long subscribedAtMillis, List<Check> checks) {
+    private long chooseStartMillis(TopicLocation location, List<Check> checks) {
+        String topic = location.name();
         if (!context.deliverySettings().startsAtLatest(group)) {
             return 0;
         }
@@ -251,24 +253,35 @@ final class ShareGroupStart {
         if (storedMillis != 0 && checks.stream().noneMatch(check -> check.hasLostStart(topic, storedMillis))) {
             return storedMillis;
         }
+        List<Part> checked = checks.stream()
+                .filter(check -> check.failure().isEmpty())
+                .flatMap(check -> Stream.ofNullable(check.host.parts.get(topic)))
+                .toList();
+        if (storedMillis == 0 && time.wasCompleted() && !coversTopic(location, checked)) {
+            return 0; // The host that has started is down, so the others have later parts.
+        }
+        long subscribedAtMillis = subscribedMillis.getOrDefault(topic, 0L);
         time.set(caller.identity().user(), subscribedAtMillis);
         return subscribedAtMillis;
     }
 
     private void recordConfirmations(TopicLocation location, List<Part> confirmed, long sinceMillis) {
         ShareStartTime time = startTimeOf(location.name());
-        OptionalInt count = location.partitionCount(/* isReplicaCurrent= */ true);
-        List<String> confirmedHosts = confirmed.stream().map(Part::brokerGroup).toList();
-        boolean hasAll = count.isPresent()
-                && IntStream.range(0, count.getAsInt())
-                        .allMatch(index -> location.partOf(index)
-                                .filter(part -> confirmedHosts.contains(part.brokerGroup()))
-                                .isPresent());
-        if (hasAll) {
-            time.discard(confirmed);
+        if (coversTopic(location, confirmed)) {
+            time.complete(caller.identity().user(), confirmed);
         } else {
             confirmed.forEach(part -> time.setConfirmed(caller.identity().user(), part, sinceMillis));
         }
+    }
+
+    private static boolean coversTopic(TopicLocation location, List<Part> parts) {
+        OptionalInt count = location.partitionCount(/* isReplicaCurrent= */ true);
+        List<String> hosts = parts.stream().map(Part::brokerGroup).toList();
+        return count.isPresent()
+                && IntStream.range(0, count.getAsInt())
+                        .allMatch(index -> location.partOf(index)
+                                .filter(part -> hosts.contains(part.brokerGroup()))
+                                .isPresent());
     }
 
     private ShareStartTime startTimeOf(String topic) {

@@ -32,7 +32,14 @@ record ShareStartTime(ConsumerMetadataReplicator records, String group, long gro
         records.put(user, confirmationKey(part), millis);
     }
 
-    void discard(List<Part> parts) {
+    /** Returns whether all hosts have confirmed a start before. The offsets may have been deleted since. */
+    boolean wasCompleted() {
+        return records.get(key("share started")) != 0;
+    }
+
+    /** Replaces the time and the confirmations with a mark. */
+    void complete(String user, List<Part> parts) {
+        records.put(user, key("share started"), 1);
         records.remove(key("share start"));
         parts.forEach(part -> records.remove(confirmationKey(part)));
     }
