@@ -99,14 +99,11 @@ record OffsetService(
     /**
      * Converts the offset commit of an Argosy pull consumer into a change of its consumer group's progress. A commit
      * below an operator's offset reset is a reset itself, so that lag and retention count the messages as unread again.
-     * It leaves the position of consumers that acknowledge single messages unchanged if they are active or ahead.
+     * It leaves the position of consumers that acknowledge single messages unchanged if they are active or ahead. It never
+     * raises that position, because the pull consumer's filter may have passed over messages that wait for them.
      */
     private ProgressChange progressChangeForPullCommit(GroupQueueKey queue, long offset) {
-        var key = new GroupTopicKey(queue.group(), queue.topicId());
-        if (passesAbandonedLease(queue, offset) && !shared.groups().hasLeasingConsumers(key)) {
-            return new ProgressChange.Skipped(offset);
-        }
-        if (!shared.term().isLoaded(key)) {
+        if (!shared.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
             QueueProgress progress = progressOf(queue);
             boolean onlyCommits = !progress.hasStartOffset()
                     || (!progress.hasLeases() && progress.pullOffset().orElse(0) >= progress.baseOffset());
@@ -115,12 +112,6 @@ record OffsetService(
             }
         }
         return new ProgressChange.PullCommitted(offset);
-    }
-
-    /** While a queue has a lease, its lag and retention ignore the committed offset. */
-    private boolean passesAbandonedLease(GroupQueueKey queue, long offset) {
-        return shared.dependencies().groupTable().nextLeased(queue, 0) < offset
-                && progressOf(queue).countLeases(0, Long.MAX_VALUE, lease -> lease.isInFlight(shared.nowMillis())) == 0;
     }
 
     private QueueProgress progressOf(GroupQueueKey queue) {
@@ -133,9 +124,7 @@ record OffsetService(
         }
         shared.replicator().enqueue(queue, change);
         GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
-        if (shared.term().isLoaded(key)
-                && (!(change instanceof ProgressChange.PullCommitted)
-                        || !shared.groups().hasLeasingConsumers(key))) {
+        if (!(change instanceof ProgressChange.PullCommitted) && shared.term().isLoaded(key)) {
             // Reload the consumer group's in-memory delivery state. Members that acknowledge single messages then also
             // continue at the committed offset.
             shared.term().reopen(key);

@@ -359,11 +359,7 @@ public final class DeadLetterMover {
             }
             Optional<String> rejection = move.mode.isRedrive()
                     ? move.guard
-                            .problem(
-                                    topic.get().name(),
-                                    isForOneGroup(move, message)
-                                            || ResourceNames.isRetryTopic(
-                                                    topic.get().name()))
+                            .problem(topic.get().name(), isForOneGroup(move, message))
                             .or(() -> gate().redriveRejectionReason(move.queue.topicId(), topic.get()))
                     : gate().deadLetterRejectionReason(
                                     topic.get(), leases.topics().nameOf(move.queue.topicId()));

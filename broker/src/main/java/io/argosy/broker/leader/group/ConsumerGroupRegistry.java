@@ -18,7 +18,6 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
-import io.argosy.server.session.ClientKind;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.protocol.ClientBehavior;
 import java.time.Duration;
@@ -306,13 +305,6 @@ public final class ConsumerGroupRegistry {
     public boolean isReadByOffset(String group, int topicId) {
         return isReadByKafka(group, topicId)
                 || remoting.isConsuming(group, topicAccess.topics().nameOf(topicId));
-    }
-
-    /** Returns whether push, simple or share consumers may be reading the topic. Event loop only. */
-    public boolean hasLeasingConsumers(GroupTopicKey key) {
-        return progress.subscriptions().hasWaiters(key)
-                || clients.usersByGroup((kind, library) -> kind != ClientKind.PULL_CONSUMER)
-                        .containsKey(key.group());
     }
 
     public boolean hasNonKafkaConsumers(String group) {

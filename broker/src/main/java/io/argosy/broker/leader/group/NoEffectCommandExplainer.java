@@ -118,10 +118,10 @@ public final class NoEffectCommandExplainer {
 
     /** Returns why the consumers would miss a message that is redriven only to their consumer group, if so. */
     public Optional<String> explainIneffectiveRedriveToGroup(String group) {
-        return groups.usesKafkaConsumers(group)
+        return groups.usesKafkaConsumers(group) && !groups.hasNonKafkaConsumers(group)
                 ? Optional.of(explainIgnoredByKafka(
                         group,
-                        "messages that are redriven to one consumer group only: omit --only-this-group, or let them read topic "
+                        "messages that are redriven to one consumer group only, as migrated ones always are: omit --only-this-group, or let them read topic "
                                 + ResourceNames.DEAD_LETTER_PREFIX + group))
                 : Optional.empty();
     }

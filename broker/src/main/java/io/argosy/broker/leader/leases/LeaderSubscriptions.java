@@ -873,7 +873,8 @@ public final class LeaderSubscriptions {
         }
     }
 
-    private record QueueSnapshot(int queueId, QueueProgress progress, long endOffset, long startOffset) {}
+    private record QueueSnapshot(
+            int queueId, QueueProgress progress, long endOffset, long startOffset, boolean isBeyondEnd) {}
 
     private List<QueueSnapshot> readQueues(TopicView topic, Map<Integer, QueueProgress> progress, boolean latest) {
         List<QueueSnapshot> found = new ArrayList<>();
@@ -888,13 +889,19 @@ public final class LeaderSubscriptions {
                 boolean startsAtEnd = latest && !known.hasPosition();
                 long start = startsAtEnd ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 // Do not start before an offset that the consumer group's pull consumers have committed.
+                boolean isBeyondEnd =
+                        known.resumeOffset().orElse(0) > context.queueMessages().maxOffset(topic.topicId(), queueId);
                 found.add(new QueueSnapshot(
-                        queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));
+                        queueId,
+                        known,
+                        end,
+                        isBeyondEnd ? end : Math.max(start, known.pullOffset().orElse(0)),
+                        isBeyondEnd));
             }
         }
         if (found.isEmpty()) {
             // Retention and lag count only the consumer groups that have an offset in the topic.
-            found.add(new QueueSnapshot(0, new QueueProgress(), 0, 0));
+            found.add(new QueueSnapshot(0, new QueueProgress(), 0, 0, false));
         }
         return found;
     }
@@ -903,8 +910,16 @@ public final class LeaderSubscriptions {
         if (active.closed) {
             return;
         }
-        found.forEach(queue ->
-                active.subscription.openQueue(queue.queueId, queue.progress, queue.endOffset, queue.startOffset));
+        for (QueueSnapshot queue : found) {
+            if (queue.isBeyondEnd) {
+                // A client has committed an offset that the queue does not have. It would hide the next messages.
+                var reset = new ProgressChange.OffsetReset(queue.startOffset, queue.progress.minValidReceiptNonce());
+                reset.applyTo(queue.progress);
+                context.replicator()
+                        .enqueue(new GroupQueueKey(active.key.group, active.key.topicId, queue.queueId), reset);
+            }
+            active.subscription.openQueue(queue.queueId, queue.progress, queue.endOffset, queue.startOffset);
+        }
         if (latest) {
             openAfterStartOffsetsCommit(active);
         } else {

@@ -158,11 +158,6 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     void openQueue(int queueId, QueueProgress progress, long end, long start) {
         QueueDeliveryState queue = leases.openQueue(queueId, progress, end);
-        if (progress.hasStartOffset() && progress.usesCommittedOffset()) {
-            // Pull consumers have read on since the last lease, and lag and retention already follow their commit.
-            leases.applyAndRecord(
-                    queue, new ProgressChange.Skipped(progress.pullOffset().orElseThrow()));
-        }
         start(queue, id -> start);
         onQueueMayHaveMessages(queue);
     }

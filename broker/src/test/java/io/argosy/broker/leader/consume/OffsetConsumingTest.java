@@ -296,21 +296,19 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void pullCommitPassesTheExpiredLeaseOfAConsumerThatHasLeft() {
+    void commitBeyondTheEndHidesNoLaterMessageFromAPushConsumer() {
         leader.publish(0, 1);
-        assertThat(leader.call("simple", ConsumingFixture.receiveRequest("g")).ids())
-                .hasSize(1);
-        leader.publish(0, 3);
-        leader.advanceTime(300_000);
+        resetOffsetTo(ResetMode.SEEK, 1);
+        commit(Protocol.REMOTING, 0, 1000);
 
-        commit(Protocol.PULL, 0, 3);
+        var waiting = leader.call("push", ConsumingFixture.pushRequest("g"));
+        leader.publish(0, 1);
 
-        assertThat(lag()).isEqualTo(1);
-        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(3);
+        assertThat(waiting.ids()).containsExactly("M0-1");
     }
 
     @Test
-    void pullAndSimpleConsumersContinueAtEachOthersPosition() {
+    void firstPullConsumerContinuesAfterSimpleConsumersAndSkipsNothingForThem() {
         leader.publish(0, 1);
         String handle =
                 leader.call("simple", ConsumingFixture.receiveRequest("g")).handle(0);
@@ -320,7 +318,8 @@ class OffsetConsumingTest {
         assertThat(committedOffset(Protocol.PULL, 0)).hasValue(1);
         commit(Protocol.PULL, 0, 3);
 
-        assertThat(leader.call("push", ConsumingFixture.pushRequest("g")).ids()).containsExactly("M0-3");
+        assertThat(leader.call("push", ConsumingFixture.pushRequest("g")).ids())
+                .containsExactly("M0-1", "M0-2", "M0-3");
     }
 
     @ParameterizedTest
