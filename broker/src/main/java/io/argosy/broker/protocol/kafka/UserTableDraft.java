@@ -4,6 +4,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.CertificateRevocations;
 import io.argosy.wire.access.ClusterSettingsValidator;
 import java.util.Collection;
 import java.util.HashSet;
@@ -80,12 +81,13 @@ final class UserTableDraft {
         Set<String> removed = unusedUsers(users.values(), grants);
         removed.removeAll(unusedUsers(before.getUsersList(), before.getGrantsList()));
         var kept = users.values().stream().filter(user -> !removed.contains(user.getName()));
-        return before.toBuilder()
+        ClusterSettings after = before.toBuilder()
                 .clearUsers()
                 .addAllUsers(kept.toList())
                 .clearGrants()
                 .addAllGrants(grants)
                 .build();
+        return CertificateRevocations.carryOver(before, after);
     }
 
     /** Returns the users that Kafka's requests have created, and that have no permission or setting. */

@@ -20,6 +20,7 @@ import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.error.ErrorReason;
 import io.argosy.wire.error.ErrorReasons;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
@@ -105,11 +106,11 @@ public final class AclCommand extends ParentCommand {
                     .build();
         }
 
-        private void printGrantOrRevocation(ClusterConnectionOptions connection, boolean granted) {
+        private void printChange(ClusterConnectionOptions connection, boolean granted, String verb) {
             connection.printResult(
                     "Right",
                     FIELDS.json(grant()).put("granted", granted),
-                    () -> user + (granted ? " may " : " may no longer ") + permission() + System.lineSeparator());
+                    () -> user + verb + permission() + System.lineSeparator());
         }
     }
 
@@ -158,7 +159,11 @@ public final class AclCommand extends ParentCommand {
                         + ", so any user can change or delete resources that others need. Undo this with 'argosy acl"
                         + " revoke', and grant the permission to specific users instead");
             }
-            arguments.printGrantOrRevocation(connection, true);
+            if (arguments.resource.startsWith("topic:" + ResourceNames.RETRY_PREFIX)) {
+                connection.printNote(
+                        "warning: this permission has no effect, because a retry topic belongs to its consumer group: grant it on group:NAME");
+            }
+            arguments.printChange(connection, true, " may ");
         }
     }
 
@@ -174,7 +179,7 @@ public final class AclCommand extends ParentCommand {
         @Override
         public void run() {
             Grant grant = arguments.grant();
-            ClusterSettingsEditor.change(connection, draft -> {
+            ClusterSettings after = ClusterSettingsEditor.change(connection, draft -> {
                 int at = draft.settings.getGrantsList().indexOf(grant);
                 if (at < 0) {
                     throw CommandFailure.rejected("this permission was not granted; 'argosy acl list " + arguments.user
@@ -182,7 +187,14 @@ public final class AclCommand extends ParentCommand {
                 }
                 draft.settings.removeGrants(at);
             });
-            arguments.printGrantOrRevocation(connection, false);
+            Optional<String> remaining =
+                    AccessTable.ofPermissions(after).explainGrant(arguments.user, arguments.permission());
+            remaining.ifPresent(reason -> connection.printNote(
+                    "warning: " + arguments.user + " still may " + arguments.permission() + ": " + reason));
+            arguments.printChange(
+                    connection,
+                    false,
+                    remaining.isPresent() ? " no longer has its own permission to " : " may no longer ");
         }
     }
 

@@ -18,6 +18,7 @@ import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
+import io.argosy.wire.access.CertificateRevocations;
 import io.argosy.wire.access.ClusterSettingsValidator;
 import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
@@ -349,7 +350,7 @@ public final class ClusterSettingsEditor {
     private ClusterSettings applyEdit(ClusterSettings before, SettingsEdit edit, Set<ByteString> sealed) {
         SettingsDraft draft = new SettingsDraft(before, admin.secretSealer(), sealed);
         edit.apply(draft);
-        return draft.settings.build();
+        return CertificateRevocations.carryOver(before, draft.settings.build());
     }
 
     /** Returns whether to retry: the failure is transient, or the outcome is unknown. */

@@ -164,6 +164,29 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
+    void certificatesStayRevokedWhenTheirUserIsCreatedAgain() {
+        runOk("user create shop");
+        runOk("user alter shop --certificates-since 2026-01-31T12:00:00Z");
+        runOk("user delete shop --yes");
+        runOk("user create other");
+
+        runOk("user create shop");
+
+        assertThat(runOk("user list -o json").out()).containsOnlyOnce("2026-01-31T12:00:00");
+    }
+
+    @Test
+    void changesOfPermissionsWithoutAnEffectSaySo() {
+        runOk("user create shop");
+        runOk("acl grant shop publish topic:orders");
+        runOk("acl grant shop publish topic:o*");
+
+        runOk("acl revoke shop publish topic:orders").assertErrContains("shop still may publish", "topic:o*");
+        runOk("acl revoke shop publish topic:o*").assertOutContains("may no longer");
+        runOk("acl grant shop subscribe topic:%RETRY%billing").assertErrContains("has no effect");
+    }
+
+    @Test
     void usersOfAnUnreachableGroupAreNotReportedMissing() {
         runOk("user create shop");
         groups.group("b").stop();
