@@ -11,10 +11,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -36,9 +36,9 @@ public final class MachineConfig {
             "Port on ops.host for the /metrics, /livez and /readyz of all replicas. Only a process that runs all replicas"
                     + " of a machine opens it");
 
-    private final SortedMap<String, ResolvedConfig> replicas;
+    private final NavigableMap<String, ResolvedConfig> replicas;
 
-    private MachineConfig(SortedMap<String, ResolvedConfig> replicas) {
+    private MachineConfig(NavigableMap<String, ResolvedConfig> replicas) {
         this.replicas = replicas;
     }
 
@@ -76,7 +76,7 @@ public final class MachineConfig {
         if (!files.hasEntries()) {
             throw new ConfigException(List.of(files.file().orElseThrow() + " has no entries under 'groups'"));
         }
-        SortedMap<String, ResolvedConfig> replicas = new TreeMap<>();
+        NavigableMap<String, ResolvedConfig> replicas = new TreeMap<>();
         for (String name : files.brokerGroups()) {
             ResolvedConfig config = files.loadGroup(name);
             if (isOnThisMachine(config)) {
@@ -206,7 +206,7 @@ public final class MachineConfig {
         return replicas.values().iterator().next();
     }
 
-    SortedMap<String, ResolvedConfig> resolved() {
+    NavigableMap<String, ResolvedConfig> resolved() {
         return replicas;
     }
 }

@@ -228,7 +228,8 @@ public final class MachineShares {
                 .sum();
         boolean unlimited = groups.values().stream().anyMatch(group -> group.get(RAFT_MAX_BYTES) == 0);
         String wanted = formatSize(needed) + " for " + groups.keySet();
-        String fix = "divide the disk with raft.maxBytes, add space, or use another machine";
+        String fix =
+                "move old data directories off this disk, divide it with raft.maxBytes, add space, or use another machine";
         return SystemCheckResult.ok("shared disk", formatSize(disk.freeBytes()) + " free", wanted)
                 .problemIf(unlimited && groups.size() > 1, "raft.maxBytes 0 counts the space of the others", fix)
                 .problemIf(needed > disk.freeBytes(), "they cannot all grow to their raft.maxBytes", fix);

@@ -60,7 +60,7 @@ final class LocalReplica {
         ReplicaResources newResources(
                 String brokerGroup, ProcessShare share, Function<ServerStatus, AutoCloseable> statusPublisher);
 
-        /** Reads the configuration again, and throws if it no longer has the replica. Returns the argument if it is invalid. */
+        /** Reads the configuration again, and throws if it does not place the replica here. Returns the argument if it is invalid. */
         ReplicaDefinition currentDefinition(ReplicaDefinition latest);
     }
 
@@ -164,6 +164,9 @@ final class LocalReplica {
 
     CompletableFuture<Void> restart(ReplicaDefinition current) {
         return submit(() -> {
+            if (isStoppedByOperator()) {
+                return; // The stop was still in progress when the restart was requested.
+            }
             if (condition.isActive()) {
                 condition = new Condition(State.STARTING);
                 closeServer();
@@ -175,6 +178,7 @@ final class LocalReplica {
     /** Stops the replica for an operator. Completes when its data directory is released. */
     CompletableFuture<Void> stop() {
         return submit(() -> {
+            requireNoOtherProcess();
             StopMarker marker = StopMarker.of(definition.dataDir());
             try {
                 marker.create();
@@ -211,7 +215,7 @@ final class LocalReplica {
 
     private void startForOperator(ReplicaDefinition current) {
         requireReleasedDirectory();
-        requireNoOtherProcess(current.dataDir());
+        requireNoOtherProcess();
         try {
             StopMarker.of(definition.dataDir()).delete();
             StopMarker.of(current.dataDir()).delete();
@@ -224,15 +228,32 @@ final class LocalReplica {
         launch(() -> current);
     }
 
-    /** A replica that runs separately must keep its marker, or this process would take it back when the other one ends. */
-    private void requireNoOtherProcess(Path dataDir) {
-        if (!StopMarker.of(dataDir).exists() || !Files.exists(dataDir.resolve("LOCK"))) {
-            return;
+    private boolean isStoppedByOperator() {
+        return condition.state() == State.STOPPED
+                && StopMarker.of(definition.dataDir()).exists();
+    }
+
+    /** Returns whether an operator has stopped the replica here, and runs it in a process of its own. */
+    boolean runsSeparately() {
+        Path dataDir = definition.dataDir();
+        if (!isStoppedByOperator() || !Files.exists(dataDir.resolve("LOCK"))) {
+            return false;
         }
         try {
             host.newDisk().lock(dataDir).close();
+            return false;
+        } catch (Disk.StoreLockedException e) {
+            return true;
         } catch (IOException e) {
-            throw new ReplicaControlException(brokerGroup + " was not started: " + e.getMessage(), e);
+            throw new ReplicaControlException("cannot tell whether another process runs " + brokerGroup + ": " + e, e);
+        }
+    }
+
+    private void requireNoOtherProcess() {
+        if (runsSeparately()) {
+            throw new ReplicaControlException(
+                    brokerGroup + " runs in another process, which this command does not control; use"
+                            + " 'systemctl stop argosy-broker@" + brokerGroup + "'");
         }
     }
 
@@ -240,7 +261,7 @@ final class LocalReplica {
         if (holdsDirectory()) {
             var failure = new ReplicaFailure(
                     ExitCode.DATA_FOLDER_IN_USE.value(),
-                    "one of its threads has not ended, so it holds its data directory until the process restarts");
+                    "one of its threads has not ended, so it holds its data directory until the disk responds or the process restarts");
             condition = new Condition(State.FAILED, Optional.of(failure));
             throw new ReplicaControlException(brokerGroup + ": " + failure.reason());
         }

@@ -6,6 +6,7 @@ import io.argosy.broker.state.store.SharedStateCache;
 import io.argosy.raft.storage.Disk;
 import io.argosy.server.config.ConfigException;
 import io.argosy.server.ops.ServerStatus;
+import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ProcessShare;
 import io.argosy.server.process.ServerStartException;
 import io.argosy.server.process.SharedWorkerThreads;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The replicas of this process, and the resources that they share. A replica keeps its share of the heap while it is
- * stopped, and gives it up when it is not running and the configuration no longer has it. Thread-safe.
+ * stopped, and gives it up when it is stopped and the configuration no longer has it. Thread-safe.
  */
 final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
 
@@ -128,7 +129,9 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
         }
         for (LocalReplica replica : select(names)) {
             Condition condition = replica.condition();
-            boolean staysUnchanged = restart ? condition.state() == State.STOPPED : condition.isActive();
+            boolean staysUnchanged = restart
+                    ? condition.state() == State.STOPPED
+                    : condition.isActive() || (names.isEmpty() && replica.runsSeparately());
             if (staysUnchanged) {
                 defined.remove(replica.brokerGroup());
             } else if (!defined.containsKey(replica.brokerGroup())) {
@@ -170,9 +173,12 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
         return allOf(select(names).stream().map(LocalReplica::stop).toList());
     }
 
-    /** Forgets the replicas that are not running and that the configuration no longer has. */
+    /**
+     * Forgets the stopped replicas that the configuration no longer has. A failed one stays, because a DNS outage or a partly copied
+     * file can also omit it.
+     */
     void forgetRetired() {
-        if (all().stream().allMatch(replica -> replica.condition().isActive())) {
+        if (all().stream().noneMatch(replica -> replica.condition().state() == State.STOPPED)) {
             return;
         }
         try {
@@ -189,7 +195,7 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
             adoptWeights(defined.values());
             for (LocalReplica replica : all()) {
                 if (!defined.containsKey(replica.brokerGroup())
-                        && !replica.condition().isActive()) {
+                        && replica.condition().state() == State.STOPPED) {
                     log.info("forgot a replica, because {}", notConfigured(replica.brokerGroup()));
                     replicas.remove(replica.brokerGroup());
                     var _ = replica.close();
@@ -251,7 +257,10 @@ final class MachineReplicas implements LocalReplica.Host, AutoCloseable {
         return definitions.stream()
                 .filter(definition -> definition.brokerGroup().equals(brokerGroup))
                 .findFirst()
-                .orElseThrow(() -> new ConfigException(List.of(notConfigured(brokerGroup))));
+                .orElseThrow(() -> new ServerStartException(
+                        ExitCode.START_FAILED,
+                        notConfigured(brokerGroup) + ". If it has moved, run 'argosy replica stop " + brokerGroup
+                                + "'"));
     }
 
     /** Stops all replicas in parallel. */

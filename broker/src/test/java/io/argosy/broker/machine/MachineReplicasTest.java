@@ -251,11 +251,44 @@ final class MachineReplicasTest {
 
         try (Closeable _ = new FileSystemDisk().lock(g2.dataDir())) {
             assertThatThrownBy(() -> replicas.start(List.of(g2), false).join())
-                    .hasMessageContaining("g2 was not started");
+                    .hasMessageContaining("g2 runs in another process");
+            assertThatThrownBy(() -> replicas.stop(List.of("g2")).join())
+                    .hasMessageContaining("g2 runs in another process");
+            assertThat(replicas.checkedDefinitions(List.of(), false)).isEmpty();
         }
 
         assertThat(stateOf("g2")).isEqualTo(State.STOPPED);
         assertThat(directory.resolve("g2.stopped")).exists();
+    }
+
+    @Test
+    void failedReplicaReturnsAfterTheConfigurationHasOmittedItForAWhile() {
+        startBoth();
+        configured.remove(g2);
+        g2.fatalErrors.get(0).onFatalError(FatalErrorHandler.EXIT_STATE_CORRUPT, new IOException());
+        await().atMost(TIMEOUT)
+                .until(() -> replica("g2")
+                        .condition()
+                        .failure()
+                        .filter(failure -> failure.reason().contains("no longer has"))
+                        .isPresent());
+        assertThat(replicas.checkedDefinitions(List.of("g1"), true)).containsExactly(g1);
+
+        configured.add(g2);
+
+        awaitState("g2", State.RUNNING);
+    }
+
+    @Test
+    void restartThatOverlapsAStopLeavesTheReplicaStopped() {
+        startBoth();
+        List<ReplicaDefinition> checked = replicas.checkedDefinitions(List.of(), true);
+        replicas.stop(List.of("g1")).join();
+
+        replicas.start(checked, true).join();
+
+        assertThat(stateOf("g1")).isEqualTo(State.STOPPED);
+        assertThat(directory.resolve("g1.stopped")).exists();
     }
 
     private void startBoth() {

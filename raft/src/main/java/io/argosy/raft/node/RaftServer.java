@@ -329,9 +329,28 @@ public final class RaftServer implements RaftNode {
         replica.failPending();
         if (!ended) {
             closeTimedOut = true;
-            log.warn("threads of the replica did not stop, the store stays open replica={}", config.self());
+            log.warn(
+                    "threads of the replica did not stop, the store stays open until they do replica={}",
+                    config.self());
+            Thread.ofPlatform().daemon().name("raft-closer-" + config.self()).start(this::closeStoreAfterThreads);
             return;
         }
+        closeStore();
+    }
+
+    /** Releases the data directory once a stalled disk responds, so that the process can start the replica again. */
+    private void closeStoreAfterThreads() {
+        try {
+            for (Thread thread : threads) {
+                thread.join();
+            }
+            closeStore();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void closeStore() {
         try {
             store.close();
         } catch (IOException e) {

@@ -526,6 +526,9 @@ class RaftServerTest {
                 await().atMost(Replicas.TIMEOUT.multipliedBy(2)).until(stopped::isDone);
             }
             assertThat(undecided.join()).isInstanceOf(ProposeResult.Indeterminate.class);
+            await("the release of the data directory")
+                    .ignoreExceptionsInstanceOf(Disk.StoreLockedException.class)
+                    .untilAsserted(() -> replicas.start(1));
         }
     }
 
