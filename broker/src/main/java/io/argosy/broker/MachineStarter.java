@@ -109,8 +109,12 @@ final class MachineStarter implements ServerLauncher.Starter {
         private final ResolvedConfig config;
         private final MachineConfig current;
 
+        /** A retry while the files are invalid starts this definition again, and must not undo a reload. */
+        private volatile ResolvedConfig reloaded;
+
         Definition(ResolvedConfig config, MachineConfig current) {
             this.config = config;
+            this.reloaded = config;
             this.current = current;
         }
 
@@ -141,10 +145,19 @@ final class MachineStarter implements ServerLauncher.Starter {
 
         @Override
         public AutoCloseable start(Disk disk, ReplicaResources resources, FatalErrorHandler fatalErrors) {
-            config.explicitSettings().forEach(setting -> log.info("setting {}", setting));
+            reloaded.explicitSettings().forEach(setting -> log.info("setting {}", setting));
             ReplicaStarter starter = starter(disk, resources, fatalErrors);
             starter.checkSetup().forEach(log::warn);
             return starter.start();
+        }
+
+        /** @throws ConfigException if the configuration is invalid */
+        private ResolvedConfig reload() {
+            ResolvedConfig loaded = files.loadGroup(brokerGroup());
+            if (BrokerConfigKeys.configOf(loaded).dataDir().equals(dataDir())) {
+                reloaded = loaded;
+            }
+            return loaded;
         }
 
         /** A mistake in another broker group's file must not fail this replica's retry. */
@@ -165,8 +178,8 @@ final class MachineStarter implements ServerLauncher.Starter {
             long heapBytes = resources.share().heapBytes();
             UnaryOperator<ResolvedConfig> fitted = loaded -> MachineShares.withDefaultsForHeap(loaded, heapBytes);
             var source = new ConfigSource(
-                    fitted.apply(config),
-                    () -> fitted.apply(files.loadGroup(brokerGroup())),
+                    fitted.apply(reloaded),
+                    () -> fitted.apply(reload()),
                     files::ignoredSettings,
                     this::replicasInProcess);
             return new ReplicaStarter(source, new ReplicaStarter.Environment(disk, clock, resources, fatalErrors));

@@ -178,7 +178,6 @@ final class LocalReplica {
     /** Stops the replica for an operator. Completes when its data directory is released. */
     CompletableFuture<Void> stop() {
         return submit(() -> {
-            requireNoOtherProcess();
             StopMarker marker = StopMarker.of(definition.dataDir());
             try {
                 marker.create();
@@ -192,6 +191,7 @@ final class LocalReplica {
             closeServer();
             requireReleasedDirectory();
             condition = new Condition(State.STOPPED);
+            requireNoOtherProcess();
         });
     }
 
@@ -249,7 +249,7 @@ final class LocalReplica {
         }
     }
 
-    private void requireNoOtherProcess() {
+    void requireNoOtherProcess() {
         if (runsSeparately()) {
             throw new ReplicaControlException(
                     brokerGroup + " runs in another process, which this command does not control; use"

@@ -39,7 +39,9 @@ final class MachineAdminService extends MachineGrpc.MachineImplBase {
     @Override
     public void stopReplicas(LocalReplicasRequest request, StreamObserver<LocalReplicasResponse> caller) {
         respond(caller, () -> {
-            if (!request.getDryRun()) {
+            if (request.getDryRun()) {
+                replicas.select(request.getBrokerGroupsList()).forEach(LocalReplica::requireNoOtherProcess);
+            } else {
                 logChange("stop", request);
                 replicas.stop(request.getBrokerGroupsList()).join();
             }

@@ -291,6 +291,17 @@ final class MachineReplicasTest {
         assertThat(directory.resolve("g1.stopped")).exists();
     }
 
+    @Test
+    void firstStopFailsTooWhileAnotherProcessHasTheDirectory() throws IOException {
+        try (Closeable _ = new FileSystemDisk().lock(Files.createDirectories(g2.dataDir()))) {
+            replicas.startAll();
+            awaitState("g2", State.FAILED);
+
+            assertThatThrownBy(() -> replicas.stop(List.of("g2")).join())
+                    .hasMessageContaining("g2 runs in another process");
+        }
+    }
+
     private void startBoth() {
         replicas.startAll();
         awaitState("g1", State.RUNNING);

@@ -42,6 +42,7 @@ final class MachineProcessTest {
             planNamesTheCommandThatStartsAStoppedReplica(cluster);
             exchangedDirectoryIsRejected(cluster);
             invalidFileRestartsNothing(cluster);
+            repeatedRestartKeepsTheMajority(cluster);
             newEntryIsAddedAndRetired(cluster);
 
             assertThat(cluster.run("consume t1 --until-end").assertSucceeded().lines())
@@ -151,6 +152,17 @@ final class MachineProcessTest {
         assertThat(restarted)
                 .singleElement()
                 .matches(replica -> replica.get("ready").asBoolean());
+        cluster.awaitReady();
+    }
+
+    private static void repeatedRestartKeepsTheMajority(InJvmMachines cluster) throws Exception {
+        Path unreachable = Files.writeString(cluster.directoryOf(1).resolve("broker-g2.yaml"), "peer.host: 127.0.0.2");
+        for (int attempt = 0; attempt < 2; attempt++) {
+            cluster.replica("restart g2 --timeout 5s", 1, 2).assertErrContains("no further machine was restarted");
+        }
+
+        Files.delete(unreachable);
+        cluster.replica("restart g2", 1, 2).assertSucceeded();
         cluster.awaitReady();
     }
 

@@ -39,6 +39,10 @@ public record MachineClient(AdminClient admin, String address) {
             return info.getReady();
         }
 
+        public boolean isStopped() {
+            return info.getState() == LocalReplicaState.LOCAL_REPLICA_STATE_STOPPED;
+        }
+
         public boolean hasFailed() {
             return info.getState() == LocalReplicaState.LOCAL_REPLICA_STATE_FAILED;
         }

@@ -178,13 +178,15 @@ public final class ReplicaCommand extends ParentCommand {
             description = {
                 "Restarts replicas with their current configuration, on one machine after the other.",
                 "Nothing changes if the configuration of a replica is invalid. Before the next machine, the command waits"
-                        + " until the replicas that were ready are ready again. To fail no send, restart one machine at"
+                        + " until the replicas that were ready, or are ready on the next machine, are ready. To fail no send, restart one machine at"
                         + " a time, after 'argosy raft drain'."
             },
             footer = "argosy replica restart g1")
     static final class Restart extends Change {
 
         private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+        private final List<MachineClient> restarted = new ArrayList<>();
 
         Restart() {
             super(Operation.RESTART);
@@ -196,11 +198,22 @@ public final class ReplicaCommand extends ParentCommand {
                     .filter(Row::isReady)
                     .map(Row::brokerGroup)
                     .toList();
+            // Without an earlier machine's replica, this restart would cost its broker group the majority.
+            for (MachineClient earlier : restarted) {
+                var _ = awaitReady(earlier, earlier.list(brokerGroups), wereReady);
+            }
             List<Row> rows = super.change(machine);
+            restarted.add(machine);
+            return awaitReady(machine, rows, wereReady);
+        }
+
+        /** Returns the last rows. A failed replica ends the wait, and a stopped one is not awaited. */
+        private List<Row> awaitReady(MachineClient machine, List<Row> first, List<String> awaitedGroups) {
+            List<Row> rows = first;
             long deadline = System.nanoTime() + connection.timeout().toNanos();
             while (rows.stream().noneMatch(Row::hasFailed)) {
                 List<Row> awaited = rows.stream()
-                        .filter(row -> wereReady.contains(row.brokerGroup()) && !row.isReady())
+                        .filter(row -> awaitedGroups.contains(row.brokerGroup()) && !row.isReady() && !row.isStopped())
                         .toList();
                 if (awaited.isEmpty()) {
                     break;

@@ -261,7 +261,16 @@ public final class ClusterSettingsEditor {
             ClusterSettings next = sent.containsValue(before)
                     ? before
                     : sent.computeIfAbsent(before, state -> applyEdit(state, edit, sealed));
-            if (next.equals(before)) {
+            // Another broker group's copy can be outdated, so only the home can tell that nothing needs to change.
+            boolean isConfirmed = table.isEmpty()
+                    || copies.stream()
+                            .anyMatch(copy -> copy.group
+                                    .name()
+                                    .equals(table.get().getStamp().getHome()))
+                    || sent.entrySet().stream()
+                            .anyMatch(attempt -> !attempt.getKey().equals(before)
+                                    && attempt.getValue().equals(before));
+            if (next.equals(before) && isConfirmed) {
                 if (again) { // This is a retry, so an earlier attempt has applied the change.
                     table.map(SettingsTable::getStamp).ifPresent(this::awaitPropagation);
                 }

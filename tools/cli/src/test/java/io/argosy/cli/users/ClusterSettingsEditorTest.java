@@ -187,6 +187,15 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
+    void changeThatOnlyACopyShowsAsUnnecessaryNeedsTheHome() {
+        runOk("user create shop --disabled");
+        runOk("user alter shop --disabled true");
+        groups.group("a").stop();
+
+        groups.run("user alter shop --disabled true").assertErrContains("the home broker group a");
+    }
+
+    @Test
     void usersOfAnUnreachableGroupAreNotReportedMissing() {
         runOk("user create shop");
         groups.group("b").stop();

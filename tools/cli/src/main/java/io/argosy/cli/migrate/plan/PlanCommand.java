@@ -70,7 +70,9 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
             }
             Map<String, Map<String, String>> settings = new TreeMap<>();
             brokers.forEach((name, broker) -> settings.put(name, broker.settings()));
-            if (usersOfFile.isPresent() || settings.values().stream().anyMatch(SourceUsers::areRequired)) {
+            boolean requiresUsers =
+                    usersOfFile.isPresent() || settings.values().stream().anyMatch(SourceUsers::areRequired);
+            if (requiresUsers) {
                 plan.section("cluster").put("access", "on");
                 outputOptions.printNote("note: the plan turns access control on. If it is off in Argosy, 'argosy apply'"
                         + " needs --force, and a superuser must exist or be in the plan");
@@ -82,7 +84,15 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
                     .forEach(problem -> plan.omit("pending messages", "", problem)));
             new TopicsPlanner(plan, source, mapping, settings).addAll();
             new GroupsPlanner(plan).addAll(brokers.values());
-            new UserPlanner(plan, secrets).add(usersOfFile.map(List::of).orElseGet(() -> readUsers(source, plan)));
+            List<SourceUsers> users = usersOfFile.map(List::of).orElseGet(() -> readUsers(source, plan));
+            new UserPlanner(plan, secrets).add(users);
+            if (!requiresUsers
+                    && users.stream().anyMatch(table -> !table.byName().isEmpty())) {
+                plan.omit(
+                        "access control",
+                        "",
+                        "the brokers store users but do not require them; if RocketMQ's proxies do, run 'argosy cluster access on'");
+            }
         } catch (SourceException e) {
             throw e.toCommandFailure();
         }

@@ -8,6 +8,7 @@ import io.argosy.cli.migrate.source.SourceCluster;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.TopicRetention;
 import io.argosy.wire.topic.TopicSetting;
 import java.util.LinkedHashMap;
@@ -42,6 +43,15 @@ final class TopicsPlanner {
             topics.obstacleOf(name)
                     .ifPresentOrElse(reason -> plan.omit("topic", name, reason), () -> add(topics, name));
         }
+        topics.applicationTopics().stream()
+                .map(Namespaces::prefixOf)
+                .filter(prefix -> !prefix.isEmpty())
+                .distinct()
+                .forEach(namespace -> plan.omit(
+                        "namespace",
+                        namespace,
+                        "if its clients send the namespace apart from the topic name, as gRPC clients do, run 'argosy namespace create "
+                                + namespace + "'; they otherwise share topics with other namespaces"));
     }
 
     private void add(SourceTopics topics, String name) {

@@ -260,6 +260,15 @@ final class PlanCommandTest {
     }
 
     @Test
+    void namespacesAndUsersThatOnlyProxiesRequireAreListed() {
+        rocketMq.putTopic(SourceTopic.of("shop%orders", 1));
+        rocketMq.set("authenticationMetadataProvider", "Local");
+        rocketMq.respond(3005, 0, "", "[{\"username\":\"app\",\"password\":\"s1\"}]");
+
+        assertThat(plan("-o json").err()).contains("argosy namespace create shop", "argosy cluster access on");
+    }
+
+    @Test
     void mistakesNameTheirRemedy() throws IOException {
         Path broken = Files.writeString(directory.resolve("broken.yml"), "accounts:\n- secretKey: \"hidden\n");
 
