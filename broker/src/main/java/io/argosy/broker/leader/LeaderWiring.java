@@ -205,6 +205,7 @@ public final class LeaderWiring {
                 dependencies.nanoClock,
                 dependencies.memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS),
                 () -> state.features().disabledReason(Feature.TAG_PATTERNS));
+        clients.setNextTopicIdSource(state.topics()::nextTopicId);
         topicAccess = new TopicAccessChecker(
                 state.topics(),
                 fence.wrapAuthorizer(dependencies.authorizer),

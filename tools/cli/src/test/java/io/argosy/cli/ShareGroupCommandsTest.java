@@ -162,6 +162,34 @@ final class ShareGroupCommandsTest extends GrowingCluster {
         }
     }
 
+    @Test
+    void connectedConsumerThatStartsAtTheLatestMessageReadsARecreatedTopicFromItsFirst() throws Exception {
+        createTopic("recreated --queues 1 --broker-group g1");
+        runOk("g1", "group create recreated --from latest");
+        List<String> received = new CopyOnWriteArrayList<>();
+        try (var client = client("g1");
+                var _ = client.pushConsumer("recreated")
+                        .subscribe("recreated")
+                        .listener(message -> {
+                            received.add(new String(message.body(), UTF_8));
+                            return ConsumeResult.SUCCESS;
+                        })
+                        .build()) {
+            awaitCommand().until(() -> {
+                runOk("g1", "produce recreated -m old");
+                return !received.isEmpty();
+            });
+            runOk("g1", "group pause recreated --for 1h");
+            runOk("g1", "topic delete recreated --permanent --yes");
+            createTopic("recreated --queues 1 --broker-group g1");
+            runOk("g1", "produce recreated -m new");
+
+            runOk("g1", "group resume recreated");
+
+            awaitCommand().until(() -> received.contains("new"));
+        }
+    }
+
     private KafkaShareConsumer<String, String> subscribe(String name) {
         Map<String, Object> settings = new HashMap<>();
         settings.put(

@@ -793,7 +793,9 @@ public final class LeaderSubscriptions {
                 .computeIfAbsent(key.topicId, id -> new LinkedHashSet<>())
                 .add(active);
         boolean latest = progress.values().stream().noneMatch(QueueProgress::fixesTopicStart)
-                && deliverySettings.startsAtLatest(key.group);
+                && deliverySettings.startsAtLatest(key.group)
+                // All messages of such a topic are later than the subscription.
+                && !context.liveness().subscribedBeforeCreation(key.group, topic.name(), key.topicId);
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
             List<QueueSnapshot> found = readQueues(topic, progress, latest);
@@ -889,8 +891,10 @@ public final class LeaderSubscriptions {
                 boolean startsAtEnd = latest && !known.hasPosition();
                 long start = startsAtEnd ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 // Do not start before an offset that the consumer group's pull consumers have committed.
-                boolean isBeyondEnd =
-                        known.resumeOffset().orElse(0) > context.queueMessages().maxOffset(topic.topicId(), queueId);
+                long position = known.hasStartOffset()
+                        ? known.baseOffset()
+                        : known.resumeOffset().orElse(0);
+                boolean isBeyondEnd = position > context.queueMessages().maxOffset(topic.topicId(), queueId);
                 found.add(new QueueSnapshot(
                         queueId,
                         known,

@@ -26,6 +26,11 @@ public interface ClientLiveness {
     /** Returns the live clients' filters for the topic; empty while some are unknown, as after a leader change. */
     Optional<Set<MessageFilter>> filters(String group, String topic);
 
+    /** Returns whether a live client of the consumer group had subscribed to the topic's name before the topic was created. */
+    default boolean subscribedBeforeCreation(String group, String topic, int topicId) {
+        return false;
+    }
+
     /** Returns whether {@link #filters} may omit clients that left recently, because only an earlier leader knew them. */
     default boolean mayOmitRecentClients() {
         return false;

@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -88,6 +89,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private final DepartedClients departures = new DepartedClients();
     /** The clients by {@link ClientKey}. */
     private final ConcurrentHashMap<String, TrackedClient> clients = new ConcurrentHashMap<>();
+
+    private volatile IntSupplier nextTopicId = () -> Integer.MAX_VALUE;
     /** Maps a client ID to the newest {@link ClientKey} of an authenticated client with that ID. */
     private final ConcurrentHashMap<String, String> keysByClientId = new ConcurrentHashMap<>();
 
@@ -136,6 +139,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         this.lastReportNanos = nanoClock.getAsLong();
     }
 
+    /** Lets the registry tell which topics were created after a subscription. */
+    public void setNextTopicIdSource(IntSupplier source) {
+        nextTopicId = source;
+    }
+
     /** Replaces {@link #DISCONNECTED_EXPIRY} for the push consumers of Argosy's client. */
     public void setPushConsumerDisconnectTimeout(Duration timeout) {
         pushConsumerDisconnectTimeout = timeout;
@@ -157,6 +165,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         volatile String group = "";
         /** The client's subscriptions; empty if they are unknown. Written while holding this object's lock. */
         volatile Optional<TopicList> subscriptions = Optional.empty();
+
+        /** The topics from this ID on were created after the client's subscriptions last changed. */
+        volatile int firstLaterTopicId = Integer.MAX_VALUE;
 
         /** The topics that the client has announced here for publishing. Written under this object's lock. */
         volatile Optional<TopicList> publishTopics = Optional.empty();
@@ -349,6 +360,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             if (!client.removed) {
                 unused = reads ? client.subscriptions : client.publishTopics;
                 if (reads) {
+                    if (!list.equals(unused)) {
+                        client.firstLaterTopicId = nextTopicId.getAsInt();
+                    }
                     client.subscriptions = list;
                 } else {
                     client.publishTopics = list;
@@ -512,6 +526,17 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                                 .flatMap(this::usableFilter)
                                 .stream())
                 .collect(Collectors.toSet());
+    }
+
+    @Override
+    public boolean subscribedBeforeCreation(String group, String topic, int topicId) {
+        return clients.values().stream()
+                .anyMatch(client -> client.group.equals(group)
+                        && client.firstLaterTopicId <= topicId
+                        && isAlive(client)
+                        && client.subscriptions
+                                .filter(list -> list.filters().containsKey(topic))
+                                .isPresent());
     }
 
     @Override

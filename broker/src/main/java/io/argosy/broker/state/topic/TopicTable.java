@@ -93,7 +93,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private final AtomicLong settingsChangeCount = new AtomicLong();
 
     // Only the applier thread uses the following fields.
-    private int nextId = 1;
+    private volatile int nextId = 1;
     private long totalQueueCount;
     private int deletedCount;
     private int storedBrokerNameCount;
@@ -185,6 +185,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private @Nullable TopicView topicOrNull(int topicId) {
         return byId.get(topicId);
+    }
+
+    /** Returns the ID that the next new topic gets. IDs only increase. */
+    public int nextTopicId() {
+        return nextId;
     }
 
     /** Returns whether the topic was created since this table was loaded, so the store has no older data of it. */

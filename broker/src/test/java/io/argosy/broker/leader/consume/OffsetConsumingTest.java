@@ -308,6 +308,19 @@ class OffsetConsumingTest {
     }
 
     @Test
+    void pullCommitBeyondTheEndSkipsNothingForConsumersThatHaveAPosition() {
+        leader.publish(0, 1);
+        assertThat(leader.call("simple", ConsumingFixture.receiveRequest("g")).ids())
+                .hasSize(1);
+        leader.publish(0, 2);
+        resetOffsetTo(ResetMode.SEEK, 2); // This also unloads the subscription.
+
+        commit(Protocol.PULL, 0, 1000);
+
+        assertThat(leader.call("push", ConsumingFixture.pushRequest("g")).ids()).containsExactly("M0-2");
+    }
+
+    @Test
     void firstPullConsumerContinuesAfterSimpleConsumersAndSkipsNothingForThem() {
         leader.publish(0, 1);
         String handle =
