@@ -410,7 +410,7 @@ public final class RaftCore {
         }
     }
 
-    /** Returns whether a write of this age ends the leadership, whatever the other replicas' disks do. */
+    /** Returns whether a write of this age ends the leadership, even if all replicas' disks are slow. */
     public boolean isStall(long writeNanos) {
         return writeNanos > 10 * config.electionMinNanos();
     }

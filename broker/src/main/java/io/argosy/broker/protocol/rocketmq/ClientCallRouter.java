@@ -40,6 +40,8 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     /** By authenticated user, so that one user's backlog or quota does not cause rejections for another. */
     private final ConcurrentHashMap<String, SendBacklogLimiter> sendLimiters = new ConcurrentHashMap<>();
 
+    private volatile boolean hasServedUsers;
+
     ClientCallRouter(
             BrokerServices services,
             BrokerClientServer.Dependencies dependencies,
@@ -103,11 +105,17 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                             UserQuotaRegistry.REJECT_DELAY_NANOS, () -> call.respond(ErrorStatusMapper.of(rejection)));
             return;
         }
+        if (!hasServedUsers && identity.isAuthenticated()) {
+            hasServedUsers = true;
+        }
         dispatcher(connection).accept(call, identity, method);
     }
 
     /** Ends the long polls whose secret, certificate or token no longer identifies their user. The leader knows only that user. */
     void endRevokedReceiveCalls() {
+        if (!hasServedUsers) {
+            return;
+        }
         dispatchers
                 .values()
                 .forEach(
