@@ -85,9 +85,9 @@ class AttemptMutantsTest {
                         "leader.consume.DeadLettersTest.deadLetteredMessageIsNotRedeliveredDespiteAConcurrentLeaseExtension"),
                 new Mutant(
                         "expiring dead-letter messages are dead-lettered again",
-                        "leader/deadletter/RetentionDeadLetterJob.java",
-                        ".filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));",
-                        ".filter(known -> !known.name().isEmpty());",
+                        "leader/retention/UnackedTrimLossFinder.java",
+                        "&& !ResourceNames.isDlqTopic(state.topics().nameOf(view.topicId()))",
+                        "",
                         "leader.consume.FailedMessageExpiryTest.retentionAlsoDeletesDeadLetters"),
                 new Mutant(
                         "there is one attempt more than allowed",
