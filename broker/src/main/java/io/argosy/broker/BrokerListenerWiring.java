@@ -22,6 +22,7 @@ import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.admin.AuditRecorder;
 import io.argosy.broker.protocol.admin.BrokerGroupRpcClient;
 import io.argosy.broker.protocol.admin.OutageReportFile;
+import io.argosy.broker.protocol.admin.TopicStartRpc;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.ClientProtocol;
 import io.argosy.broker.protocol.kafka.KafkaHandlerWiring;
@@ -152,6 +153,7 @@ final class BrokerListenerWiring {
         startupGate = settingsPoller.startupGate();
         replica.authorizer.denyAllUntilSettingsSynced(startupGate::isOpen);
         leading.retention().setSettingsWait(leading.settingsWait());
+        leading.consumeService().startTimes().setPeers(new TopicStartRpc(cluster, network));
         var topicUsesSync = new TopicUsesSync(leading, network::listTopicUses);
         leading.backlogs().setPeerTopics(topicUsesSync::mayProtect);
         leading.backlogs().setPeerReaders(topicUsesSync.readers());

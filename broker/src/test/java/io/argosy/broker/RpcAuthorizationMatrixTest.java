@@ -334,7 +334,7 @@ class RpcAuthorizationMatrixTest {
                         "ForwardOffsets",
                         "ExecuteBranchStep")
                 .addWithEmptyRequest("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
-                .addWithEmptyRequest("ListTopicUses")
+                .addWithEmptyRequest("ListTopicUses", "DescribeTopicStart")
                 .addWithEmptyRequest("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures", "ChangePart");
         return rows;
     }

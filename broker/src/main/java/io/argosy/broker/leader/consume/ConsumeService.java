@@ -119,6 +119,7 @@ public final class ConsumeService implements AutoCloseable {
     private final ConsumeContext shared;
     private final GroupCoordinator kafka;
     private final RecreatedTopicOffsetGuard offsetGuard;
+    private final TopicStartTimes startTimes;
     private final StartOffsetResolver startOffsets;
     private final PullService pulls;
     private final AppendWaiters followerPullWaiters = new AppendWaiters();
@@ -176,7 +177,9 @@ public final class ConsumeService implements AutoCloseable {
                 new BacklogRateLimiter(dependencies.clock, loop::nanoTime));
         offsetGuard = new RecreatedTopicOffsetGuard(records);
         var restoreGuard = new RestoredOffsetGuard(state, records, dependencies.clock);
-        startOffsets = new StartOffsetResolver(shared);
+        startTimes = new TopicStartTimes(leases, records);
+        term.setStartOffsetSource(startTimes);
+        startOffsets = new StartOffsetResolver(shared, startTimes);
         pulls = new PullService(shared, offsetGuard, restoreGuard, collaborators.remoting);
         offsets = new OffsetService(shared, offsetGuard, restoreGuard, collaborators.remoting, startOffsets);
         leadershipCheck = new DeliveryLeadershipCheck(dependencies.proposer.proposals(), term, loop);
@@ -373,6 +376,10 @@ public final class ConsumeService implements AutoCloseable {
 
     public StartOffsetResolver startOffsets() {
         return startOffsets;
+    }
+
+    public TopicStartTimes startTimes() {
+        return startTimes;
     }
 
     public ConsumerMetadataReplicator metadataReplicator() {

@@ -7,6 +7,7 @@ import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.leader.leases.StartOffsetSource;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange.PullCommitted;
@@ -29,6 +30,7 @@ public final class StartOffsetResolver {
     private static final int SUBSCRIPTIONS_MAX = 10_000;
 
     private final ConsumeContext shared;
+    private final TopicStartTimes startTimes;
 
     /** Subscriptions that predate their topic. They start at its first message, even if set to the latest. */
     private final PerUserLruCache<Boolean> awaitedTopics = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
@@ -39,7 +41,8 @@ public final class StartOffsetResolver {
     /** Prevents proposing start offsets again before they are applied. Used on the event loop only. */
     private final Set<GroupTopicKey> proposedKeys = new HashSet<>();
 
-    StartOffsetResolver(ConsumeContext shared) {
+    StartOffsetResolver(ConsumeContext shared, TopicStartTimes startTimes) {
+        this.startTimes = startTimes;
         this.shared = shared;
     }
 
@@ -67,7 +70,8 @@ public final class StartOffsetResolver {
         QueueMessageSource queues = shared.queueMessages();
         boolean allNew =
                 awaitedTopics.get(PerUserLruCache.key(group, topic.name())).isPresent();
-        List<Long> starts = IntStream.range(0, topic.queueCount())
+        long nowMillis = shared.nowMillis();
+        List<Long> ownStarts = IntStream.range(0, topic.queueCount())
                 .mapToObj(queueId -> allNew
                         ? queues.contiguousStart(topic.topicId(), queueId)
                         : queues.stableOffset(topic.topicId(), queueId))
@@ -77,7 +81,14 @@ public final class StartOffsetResolver {
             shared.dependencies().workers().execute(action);
         };
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
-        shared.progress().runAsLeader(completion, () -> commit(key, starts, completion, committed));
+        StartOffsetSource source = allNew ? StartOffsetSource.NONE : startTimes;
+        var _ = source.earlierStarts(group, topic, nowMillis).thenAccept(earlier -> {
+            List<Long> starts = IntStream.range(0, ownStarts.size())
+                    .mapToObj(
+                            queueId -> Math.min(ownStarts.get(queueId), earlier.getOrDefault(queueId, Long.MAX_VALUE)))
+                    .toList();
+            shared.progress().runAsLeader(completion, () -> commit(key, starts, completion, committed));
+        });
     }
 
     private void commit(GroupTopicKey key, List<Long> starts, PendingRequest completion, Runnable committed) {

@@ -307,6 +307,7 @@ public final class LeaderSubscriptions {
     private final ObjIntConsumer<ActiveSubscription> onExpiredReserved;
     private final Runnable onStoppedServing;
     private final ConsumerCrashTracker consumerCrashTracker;
+    private StartOffsetSource startOffsets = StartOffsetSource.NONE;
     private final ShareHolders shareHolders = new ShareHolders();
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
@@ -339,6 +340,11 @@ public final class LeaderSubscriptions {
         this.deliverySettings = context.deliverySettings();
         this.exhaustedListener = exhaustedListener;
         this.consumerCrashTracker = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
+    }
+
+    /** Call it before the first request. */
+    public void setStartOffsetSource(StartOffsetSource source) {
+        startOffsets = source;
     }
 
     public void onLeadershipChanged(LeadershipView.View view) {
@@ -743,7 +749,7 @@ public final class LeaderSubscriptions {
         TopicView topic = context.topics().topic(key.topicId).orElse(known);
         Map<Integer, QueueProgress> progress = groupTable.copyProgress(key.group, key.topicId);
         FilterScanScheduler filterScans = new FilterScanScheduler(context, key.group, topic);
-        boolean hasStarted = progress.values().stream().anyMatch(QueueProgress::hasStartOffset);
+        boolean hasStarted = progress.values().stream().anyMatch(QueueProgress::hasLeasingStart);
         if (deliverySettings.isFilterRetentionEnabled()
                 && hasStarted
                 && groupTable.retainedFilters(key.group, key.topicId).isEmpty()) {
@@ -792,15 +798,20 @@ public final class LeaderSubscriptions {
         subscriptionsByTopicId
                 .computeIfAbsent(key.topicId, id -> new LinkedHashSet<>())
                 .add(active);
-        boolean latest = progress.values().stream().noneMatch(QueueProgress::fixesTopicStart)
-                && deliverySettings.startsAtLatest(key.group)
+        boolean isFirstLatestRead = deliverySettings.startsAtLatest(key.group)
+                && progress.values().stream().noneMatch(QueueProgress::hasConsumerPosition)
                 // All messages of such a topic are later than the subscription.
                 && !context.liveness().subscribedBeforeCreation(key.group, topic.name(), key.topicId);
+        boolean latest = isFirstLatestRead && progress.values().stream().noneMatch(QueueProgress::fixesTopicStart);
+        StartOffsetSource starts = isFirstLatestRead ? startOffsets : StartOffsetSource.NONE;
+        long nowMillis = clock.millis();
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
             List<QueueSnapshot> found = readQueues(topic, progress, latest);
-            Runnable open = () -> open(active, found, latest);
-            loop.execute(hasStarted ? open : () -> filterScans.storeFirstFilters(active.earlyFilters, open));
+            var _ = starts.earlierStarts(key.group, topic, nowMillis).thenAccept(earlier -> {
+                Runnable open = () -> open(active, found, latest ? earlier : Map.of(), latest);
+                loop.execute(hasStarted ? open : () -> filterScans.storeFirstFilters(active.earlyFilters, open));
+            });
         });
         return active;
     }
@@ -910,7 +921,8 @@ public final class LeaderSubscriptions {
         return found;
     }
 
-    private void open(ActiveSubscription active, List<QueueSnapshot> found, boolean latest) {
+    private void open(
+            ActiveSubscription active, List<QueueSnapshot> found, Map<Integer, Long> earlierStarts, boolean latest) {
         if (active.closed) {
             return;
         }
@@ -922,7 +934,10 @@ public final class LeaderSubscriptions {
                 context.replicator()
                         .enqueue(new GroupQueueKey(active.key.group, active.key.topicId, queue.queueId), reset);
             }
-            active.subscription.openQueue(queue.queueId, queue.progress, queue.endOffset, queue.startOffset);
+            long start = queue.progress.hasPosition()
+                    ? queue.startOffset
+                    : Math.min(queue.startOffset, earlierStarts.getOrDefault(queue.queueId, Long.MAX_VALUE));
+            active.subscription.openQueue(queue.queueId, queue.progress, queue.endOffset, start);
         }
         if (latest) {
             openAfterStartOffsetsCommit(active);

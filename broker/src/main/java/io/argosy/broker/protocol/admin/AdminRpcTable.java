@@ -386,6 +386,10 @@ final class AdminRpcTable {
                 new SettingsSyncHandler(dependencies)::listSettings);
         var topicUses = new TopicUsesHandler(dependencies);
         addUnauditedRpc(AdminGrpc.getListTopicUsesMethod(), RequiredAccess.clusterSecret(), topicUses::listUses);
+        addUnauditedRpc(
+                AdminGrpc.getDescribeTopicStartMethod(),
+                RequiredAccess.clusterSecret(),
+                (request, call) -> call.respond(TopicStartRpc.respond(dependencies, request)));
         addUnauditedRpc(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
 
         var metadata = new RemoteMetadataLeader.Handler(dependencies.leader().metadata());

@@ -21,6 +21,8 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.BranchStepRequest;
 import io.argosy.proto.v1.DescribeSettingsRequest;
+import io.argosy.proto.v1.DescribeTopicStartRequest;
+import io.argosy.proto.v1.DescribeTopicStartResponse;
 import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListTopicUsesRequest;
 import io.argosy.proto.v1.ListTopicUsesResponse;
@@ -156,6 +158,11 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
 
     public CompletableFuture<ListTopicUsesResponse> listTopicUses(String address, ListTopicUsesRequest request) {
         return poll(address, AdminGrpc.getListTopicUsesMethod(), request);
+    }
+
+    CompletableFuture<DescribeTopicStartResponse> describeTopicStart(
+            String address, DescribeTopicStartRequest request) {
+        return send(address, AdminGrpc.getDescribeTopicStartMethod(), request, response -> response.getStatus());
     }
 
     /** After {@link #close}, the future never completes, so that a background task logs no failure at shutdown. */

@@ -61,6 +61,8 @@ record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
                 response.addQueues(sought);
                 if (!request.getAheadOnly() || sought.getToOffset() > sought.getFromOffset()) {
                     offsets.put(queueId, sought.getToOffset());
+                } else if (hasOtherPositionBefore(queue, target)) {
+                    offsets.put(queueId, target);
                 }
             }
         }
@@ -82,6 +84,16 @@ record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
                 call.end(AdminResponses.statusOfGroupChange(outcome, "argosy group describe"));
             }
         });
+    }
+
+    /** Leasing and pull consumers each have a position, and the lag shows only one of them. */
+    private boolean hasOtherPositionBefore(GroupQueueKey queue, long target) {
+        return dependencies
+                .state()
+                .consumerGroups()
+                .copyProgress(queue)
+                .filter(progress -> progress.hasPositionBefore(target))
+                .isPresent();
     }
 
     /** Returns the offset below which the retries of a queue's messages are skipped; 0 unless the reset is a forward one. */

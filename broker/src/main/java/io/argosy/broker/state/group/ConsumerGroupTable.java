@@ -323,8 +323,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * messages store nothing for an empty queue, so after them, all that it has now is unread. May block on the state store.
      */
     public Function<GroupQueueKey, Optional<CommittedOffset>> kafkaOffsets(String name) {
-        Set<Integer> ackedTopicIds =
-                Set.copyOf(topicIdsWithAnyQueue(name, queue -> queue.hasStartOffset() && !queue.isOnlyReset()));
+        Set<Integer> ackedTopicIds = Set.copyOf(topicIdsWithAnyQueue(name, QueueProgress::hasLeasingStart));
         return queue -> {
             Optional<CommittedOffset> stored = committedOffset(queue);
             return stored.isEmpty() && ackedTopicIds.contains(queue.topicId())

@@ -74,6 +74,16 @@ public final class QueueProgress {
         return hasStartOffset && (!wasReset || pullOffset == NO_OFFSET || hasProgressFrom(pullOffset));
     }
 
+    /** Returns whether the queue has a start offset that no offset reset alone explains. */
+    public boolean hasLeasingStart() {
+        return hasStartOffset && !onlyReset;
+    }
+
+    /** Returns whether a skip to the offset would move the position of leasing consumers, or that of pull consumers. */
+    public boolean hasPositionBefore(long offset) {
+        return (hasStartOffset && baseOffset() < offset) || (pullOffset != NO_OFFSET && pullOffset < offset);
+    }
+
     /** Returns whether an offset reset has set the start offset, and nothing was leased or acknowledged since. */
     boolean isOnlyReset() {
         return onlyReset;
@@ -96,6 +106,11 @@ public final class QueueProgress {
     /** Returns whether an offset reset has set the position, and no consumer has leased or committed anything since. */
     public boolean hasOnlyResetPosition() {
         return onlyReset || isResetAmongUnreadQueues();
+    }
+
+    /** Returns whether a consumer has set or changed the position. */
+    public boolean hasConsumerPosition() {
+        return hasPosition() && !hasOnlyResetPosition();
     }
 
     /** A reset that omits queues of an unread topic stores a committed offset, and no start offset. */

@@ -104,6 +104,7 @@ class AuditEventFormatterTest {
                         "ProbeBackupStore",
                         "ListChangedSettings",
                         "ListTopicUses",
+                        "DescribeTopicStart",
                         "ChangePart",
                         "PrepareTopics",
                         "CreateTopicBatch",
