@@ -8,6 +8,7 @@ import io.argosy.server.doctor.DiskChecks;
 import io.argosy.server.doctor.LinuxSystemInfo;
 import io.argosy.server.doctor.SystemCheckResult;
 import io.argosy.server.doctor.SystemChecks;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -26,6 +27,8 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
 
     /** The file system root of the local machine. */
     public static final Path ROOT = Path.of("/");
+
+    private static final String JAVA_OPTIONS_VARIABLE = "ARGOSY_JAVA_OPTS";
 
     /** Command line parts that identify a broker started by {@code argosy broker} or {@code cluster.sh}. */
     private static final List<String> BROKER_COMMANDS =
@@ -149,6 +152,11 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
         return problems(findings);
     }
 
+    static BrokerDoctor withOptionsOfThisJvm() {
+        List<String> options = ManagementFactory.getRuntimeMXBean().getInputArguments();
+        return new BrokerDoctor(ROOT, Map.of(JAVA_OPTIONS_VARIABLE, String.join(" ", options)));
+    }
+
     /** Returns one line for each resource that this machine's replicas exceed together. */
     List<String> sharingProblems(ResolvedConfig resolved, BrokerConfig config, Map<String, ResolvedConfig> inProcess) {
         return problems(MachineShares.check(
@@ -170,6 +178,6 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
     }
 
     private SystemChecks systemChecks(LinuxSystemInfo machine) {
-        return new SystemChecks(machine, environment.getOrDefault("ARGOSY_JAVA_OPTS", ""));
+        return new SystemChecks(machine, environment.getOrDefault(JAVA_OPTIONS_VARIABLE, ""));
     }
 }

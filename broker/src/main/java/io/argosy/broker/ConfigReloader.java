@@ -50,6 +50,16 @@ final class ConfigReloader {
         ConfigSource(ResolvedConfig startupConfig, Supplier<ResolvedConfig> loader) {
             this(startupConfig, loader, config -> List.of(), Map::of);
         }
+
+        /** Returns one line for each resource that this machine's replicas exceed together. */
+        List<String> sharingProblems(ResolvedConfig config, BrokerConfig bound) {
+            Map<String, ResolvedConfig> inProcess = replicasInProcess.get();
+            // A shared process keeps the heap of its start, even if the files now name more replicas.
+            BrokerDoctor doctor = inProcess.isEmpty()
+                    ? new BrokerDoctor(BrokerDoctor.ROOT, System.getenv())
+                    : BrokerDoctor.withOptionsOfThisJvm();
+            return doctor.sharingProblems(config, bound, inProcess);
+        }
     }
 
     private final Optional<ConfigSource> source;
@@ -98,8 +108,7 @@ final class ConfigReloader {
         try {
             now = source.get().loader.get();
             BrokerConfig bound = BrokerConfigKeys.configOf(now);
-            List<String> excess = new BrokerDoctor(BrokerDoctor.ROOT, System.getenv())
-                    .sharingProblems(now, bound, source.get().replicasInProcess.get());
+            List<String> excess = source.get().sharingProblems(now, bound);
             long wanted = bound.raft().storage().maxBytes();
             if (!excess.isEmpty() && limit.maxBytes() != 0 && (wanted == 0 || wanted > limit.maxBytes())) {
                 return rejection("raft.maxBytes was not raised: " + String.join("; ", excess));

@@ -88,8 +88,7 @@ final class ReplicaStarter implements ServerLauncher.Starter {
 
     @Override
     public List<String> setupErrors() {
-        var sharing = new BrokerDoctor(BrokerDoctor.ROOT, System.getenv())
-                .sharingProblems(config, bound, source.replicasInProcess().get());
+        var sharing = source.sharingProblems(config, bound);
         // An operator may have created or mounted the directory of a new replica.
         String[] stored = bound.dataDir().toFile().list((directory, name) -> !name.equals("lost+found"));
         if (!sharing.isEmpty() && stored != null && stored.length == 0) {

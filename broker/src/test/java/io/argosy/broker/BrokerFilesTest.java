@@ -174,6 +174,22 @@ final class BrokerFilesTest {
         assertThat(sharingProblems("g2")).anyMatch(problem -> problem.contains("each replica needs"));
     }
 
+    /** The start script would choose at most 768 MiB, and the tests run with 2 GiB. */
+    @Test
+    void runningProcessDividesItsOwnHeap() throws IOException {
+        write("broker-g1.yaml", "memory.replicaBytes: 128MiB");
+        write("broker-g2.yaml", "memory.replicaBytes: 3GiB");
+        MachineConfig machine = machine("self=a");
+        ResolvedConfig config = Objects.requireNonNull(machine.resolved().get("g1"));
+        var source = new ConfigReloader.ConfigSource(config, () -> config, _ -> List.of(), machine::resolved);
+
+        assertThat(new BrokerDoctor(BrokerDoctor.ROOT, Map.of())
+                        .sharingProblems(config, machine.replica("g1"), machine.resolved()))
+                .anyMatch(problem -> problem.contains("each replica needs"));
+        assertThat(source.sharingProblems(config, machine.replica("g1")))
+                .noneMatch(problem -> problem.contains("each replica needs"));
+    }
+
     @Test
     void retiringTheFirstReplicaChangesNoSettingOfTheProcess() throws IOException {
         write("broker-g1.yaml", "ops.host: 127.0.0.2");
