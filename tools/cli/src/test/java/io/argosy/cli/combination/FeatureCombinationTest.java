@@ -135,6 +135,18 @@ class FeatureCombinationTest {
                         + " use the spread topic with Kafka");
     }
 
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"REPLICATED_COORDINATOR", "BOTH_REPLICATED"})
+    void latestConsumerGroupKeepsItsStartThroughFailoversOffloadingAndARestore(Layout mapped) throws Exception {
+        verifyScript(
+                mapped,
+                "send with Kafka, start at the latest message in one broker group, send to the spread topic with Argosy,"
+                        + " kill the coordinator's leader, read all broker groups from that start,"
+                        + " start at the latest message in one broker group, send to the spread topic with Argosy,"
+                        + " offload the log, evict offloaded files, restore, read all broker groups from that start");
+    }
+
     @Test
     void retriesAndDeadLettersSurviveAFullStorage() throws Exception {
         verifyScript(

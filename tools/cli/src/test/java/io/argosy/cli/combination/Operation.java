@@ -171,6 +171,16 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     Scenario::isMapped,
                     (scenario, random) -> scenario.spread.deadLetterOneBrokerGroup(random)),
             new Operation(
+                    "start at the latest message in one broker group",
+                    4,
+                    scenario -> scenario.isMapped() && !scenario.spread.hasLateConsumerGroup(),
+                    (scenario, random) -> scenario.spread.startLateConsumerGroup(random)),
+            new Operation(
+                    "read all broker groups from that start",
+                    12,
+                    scenario -> scenario.spread.hasLateConsumerGroup(),
+                    (scenario, random) -> scenario.spread.finishLateConsumerGroup()),
+            new Operation(
                     "delete the topic",
                     4,
                     HAS_MESSAGES.and(scenario -> !scenario.payments.exists()),

@@ -47,8 +47,12 @@ final class SpreadTopic {
     /** The dead-letter messages of each broker group. A reader follows each new copy, so the copies are in the order of the partitions. */
     private final Map<String, List<String>> deadLetters = new LinkedHashMap<>();
 
+    /** The number of values in each partition when the late consumer group started; empty while it does not exist. */
+    private List<Integer> lateStarts = List.of();
+
     private boolean isUsedByKafka;
     private int sentCount;
+    private int lateGroupCount;
 
     SpreadTopic(Scenario scenario) {
         this.scenario = scenario;
@@ -100,8 +104,7 @@ final class SpreadTopic {
         String host = pick(random, hosts);
         String sent = sendWithArgosy(host);
         List<String> moved = deadLetters.computeIfAbsent(host, absent -> new ArrayList<>());
-        int port = scenario.site.runner().clientAddress(host, 1).port();
-        try (var connections = new RocketMqConnections(port, topic, List.of())) {
+        try (var connections = connectRocketMq(host)) {
             Scenario.repeatUntil(
                     () -> moved.size() >= valuesOf(host).size(), () -> moved.addAll(deadLetterAvailable(connections)));
         }
@@ -122,6 +125,51 @@ final class SpreadTopic {
             values.add(message.getBody().toString(ISO_8859_1));
         }
         return values;
+    }
+
+    boolean hasLateConsumerGroup() {
+        return !lateStarts.isEmpty();
+    }
+
+    /** Creates a consumer group that starts at the latest message, and reads only one broker group with it. */
+    String startLateConsumerGroup(RandomGenerator random) throws IOException {
+        String sent = sendWithArgosy(random);
+        scenario.site.run("group create --from latest", lateConsumerGroup()).assertSucceeded();
+        String first = pick(random, hosts);
+        try (var connections = connectRocketMq(first)) {
+            assertThat(leaseForLateConsumerGroup(connections)).isEmpty();
+        }
+        lateStarts = partitions.stream().map(List::size).toList();
+        return "in " + first + ", after sending " + sent;
+    }
+
+    /** Every broker group must deliver exactly the messages since the first read. */
+    String finishLateConsumerGroup() throws IOException {
+        for (String host : hosts) {
+            sendWithArgosy(host);
+            List<String> expected = valuesOf(host)
+                    .subList(lateStarts.get(hosts.indexOf(host)), valuesOf(host).size());
+            List<String> received = new ArrayList<>();
+            try (var connections = connectRocketMq(host)) {
+                Scenario.repeatUntil(
+                        () -> received.size() >= expected.size(),
+                        () -> received.addAll(leaseForLateConsumerGroup(connections)));
+            }
+            assertThat(received).as(host).containsExactlyInAnyOrderElementsOf(expected);
+        }
+        lateStarts = List.of();
+        lateGroupCount++;
+        return "";
+    }
+
+    private String lateConsumerGroup() {
+        return topic + "-late" + lateGroupCount;
+    }
+
+    private List<String> leaseForLateConsumerGroup(RocketMqConnections connections) {
+        return connections.lease(topic, lateConsumerGroup(), Duration.ofMinutes(10)).stream()
+                .map(message -> message.getBody().toString(ISO_8859_1))
+                .toList();
     }
 
     // ---- readers
@@ -208,6 +256,11 @@ final class SpreadTopic {
 
     private List<String> valuesOf(String host) {
         return partitions.get(hosts.indexOf(host));
+    }
+
+    private RocketMqConnections connectRocketMq(String host) throws IOException {
+        return new RocketMqConnections(
+                scenario.site.runner().clientAddress(host, 1).port(), topic, List.of());
     }
 
     private KafkaClients connect(String name, int partitionCount) {
