@@ -18,9 +18,12 @@ public final class BackupOffloadStore implements OffloadStore {
 
     private static final Logger log = LoggerFactory.getLogger(BackupOffloadStore.class);
 
-    private static final long PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
+    /** The log grows during a pause, so a single failed request causes only a short one. Each further failure doubles it. */
+    private static final long PAUSE_NANOS_MIN = Duration.ofMillis(100).toNanos();
 
-    private record Failure(String cause, long atNanos) {}
+    private static final long PAUSE_NANOS_MAX = Duration.ofSeconds(5).toNanos();
+
+    private record Failure(String cause, long atNanos, long pauseNanos) {}
 
     private final Archiver archiver;
     private final Archiver.Dependencies dependencies;
@@ -44,17 +47,19 @@ public final class BackupOffloadStore implements OffloadStore {
     }
 
     private void onFailure(String cause) {
-        if (lastFailure == null) {
+        Failure previous = lastFailure;
+        if (previous == null) {
             log.warn("{}. The messages stay in the log, and offloading is retried", cause);
         }
-        lastFailure = new Failure(cause, dependencies.nanoClock().getAsLong());
+        long pauseNanos = previous == null ? PAUSE_NANOS_MIN : Math.min(PAUSE_NANOS_MAX, 2 * previous.pauseNanos);
+        lastFailure = new Failure(cause, dependencies.nanoClock().getAsLong(), pauseNanos);
     }
 
     @Override
     public boolean acceptsUploads() {
         Failure failure = lastFailure;
         return archiver.isArchiving()
-                && (failure == null || dependencies.nanoClock().getAsLong() - failure.atNanos >= PAUSE_NANOS);
+                && (failure == null || dependencies.nanoClock().getAsLong() - failure.atNanos >= failure.pauseNanos);
     }
 
     @Override

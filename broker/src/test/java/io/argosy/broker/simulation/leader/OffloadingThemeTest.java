@@ -27,6 +27,12 @@ class OffloadingThemeTest {
         assertThat(result.violatedRule()).as(result::describe).isEmpty();
     }
 
+    /** Offloading is switched on in a nearly full storage, and one request of the first upload is lost. */
+    @Test
+    void singleFailedRequestDoesNotFillTheStorage() {
+        seedThatHasExposedABugViolatesNoGuarantee(207_111_500);
+    }
+
     @Test
     void historiesKeepEveryGuaranteeWhileFilesAreOffloadedAndEvicted() {
         long[] seeds = LongStream.iterate(Long.getLong("argosy.firstSeed", 1), seed -> seed + 1)
