@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One seeded run: clients and operators act while faults occur, and afterwards everything must work again. */
 final class ClusterSimulation {
@@ -41,6 +42,10 @@ final class ClusterSimulation {
     /** The history of a topic's only partition since its first send. */
     private static final class Partition {
         final String host;
+
+        @Nullable
+        CommittedOffset storedCommit;
+
         long storedOffset;
         long acknowledgedOffset;
 
@@ -273,7 +278,10 @@ final class ClusterSimulation {
             if (partition != null && change.change() instanceof CommittedOffset commit) {
                 check(partition.host.equals(leader.name), topic, "an offset is stored with another copy");
                 check(!partition.superseded.contains(commit.metadata()), topic, "a removed member has committed");
-                check(commit.offset() > partition.storedOffset, topic, "the committed offset goes back");
+                // The coordinator sends a commit from an outage again if the host's response is lost.
+                boolean isRetry = commit.equals(partition.storedCommit);
+                check(isRetry || commit.offset() > partition.storedOffset, topic, "the committed offset goes back");
+                partition.storedCommit = commit;
                 partition.storedOffset = commit.offset();
             }
         }
