@@ -232,6 +232,8 @@ final class CopiesFromAnOutageTest extends GrowingCluster {
         awaitCommand()
                 .untilAsserted(() -> runOk("g1", "topic alter plain --retention 7d --dry-run")
                         .assertErrContains("even unread ones"));
+        runOk("g1", "topic alter plain --retention 7d --broker-group g1 --dry-run")
+                .assertErrContains("even unread ones");
     }
 
     @Test

@@ -186,7 +186,7 @@ record TopicUpdate(
         var previews = cluster.brokerGroups(oldState.brokerGroupsWithQueues()).stream()
                 .map(host -> new GroupResult<>(host, preview(host, request)))
                 .toList();
-        List<Notice> lines = new ArrayList<>(TopicConsequences.of(request, false, previews));
+        List<Notice> lines = new ArrayList<>(TopicConsequences.of(request, false, previews, List.of()));
         if (previews.size() == 1 && hostingBrokerGroups.size() > 1 && !usesPartitionMap()) {
             lines.addAll(TopicConsequences.ofSecondHost(List.of(desiredTopic.name())));
         }

@@ -78,7 +78,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         return (admin, fanOut) -> {
             Map<Group, AlterTopicRequest> requests = checkedRequests(admin, fanOut);
             var previews = previews(admin, fanOut, requests, (host, change) -> previewOrAudit(admin, host, change));
-            reviewer.accept(TopicConsequences.of(request, addsQueues, previews));
+            reviewer.accept(consequencesOf(admin, fanOut, previews));
             return execute(admin, fanOut, requests);
         };
     }
@@ -93,7 +93,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             // The real run also succeeds without the skipped broker groups, which copy the settings later.
             fanOut.ignoreUnreachable();
             var json = JsonDocuments.newObject().put("name", request.getName());
-            List<String> lines = TopicConsequences.of(request, addsQueues, previews).stream()
+            List<String> lines = consequencesOf(admin, fanOut, previews).stream()
                     .map(Notice::line)
                     .collect(Collectors.toCollection(ArrayList::new));
             lines.forEach(json.putArray("consequences")::add);
@@ -127,7 +127,29 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
     }
 
     public List<Notice> consequences(AdminClient admin, BrokerGroupFanOut fanOut) {
-        return TopicConsequences.of(request, addsQueues, previews(admin, fanOut));
+        return consequencesOf(admin, fanOut, previews(admin, fanOut));
+    }
+
+    private List<Notice> consequencesOf(
+            AdminClient admin, BrokerGroupFanOut fanOut, List<GroupResult<AlterTopicResponse>> previews) {
+        return TopicConsequences.of(request, addsQueues, previews, unselectedCopies(admin, fanOut));
+    }
+
+    /** Returns the available copies that will take a new retention or size limit from the selected broker groups. */
+    private List<TopicInfo> unselectedCopies(AdminClient admin, BrokerGroupFanOut fanOut) {
+        if (!fanOut.hasGroupSelection() || (request.getRetentionMillis() == 0 && !request.hasRetentionBytes())) {
+            return List.of();
+        }
+        List<String> selected = fanOut.groups(admin).stream().map(Group::name).toList();
+        return admin.groups().stream()
+                .filter(group ->
+                        !selected.contains(group.name()) && group.leaderId().isPresent())
+                .flatMap(group -> CommandFailure.emptyOnFailure(
+                        failure -> failure.isRejected() || failure.isUnreachable(),
+                        () -> CreateTopic.find(admin, group, request.getName()))
+                        .stream())
+                .flatMap(Optional::stream)
+                .toList();
     }
 
     /** Asks a host to validate a change and to estimate its effects. An older broker only returns the topic. */

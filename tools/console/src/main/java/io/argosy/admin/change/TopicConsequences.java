@@ -43,9 +43,15 @@ public final class TopicConsequences {
         after = TopicValues.of(change).writeTo(before.toBuilder());
     }
 
-    /** @param previews the current topic and the estimates of each host */
+    /**
+     * @param previews the current topic and the estimates of each host that gets the change
+     * @param otherCopies the topic in the hosts that copy the change later
+     */
     public static List<Notice> of(
-            AlterTopicRequest change, boolean addsQueues, List<GroupResult<AlterTopicResponse>> previews) {
+            AlterTopicRequest change,
+            boolean addsQueues,
+            List<GroupResult<AlterTopicResponse>> previews,
+            List<TopicInfo> otherCopies) {
         var hosts = TopicSettingsByBrokerGroup.of(previews, AlterTopicResponse::getTopic);
         var all = new TopicConsequences(hosts.newestSettings(), change);
         all.addIneffectiveSettings();
@@ -57,6 +63,7 @@ public final class TopicConsequences {
             all.addLowerLimits(tooOld);
             previews.forEach(
                     host -> all.addLowerLimitsOfOtherCopy(host.response().getTopic(), tooOld));
+            otherCopies.forEach(copy -> all.addLowerLimitsOfOtherCopy(copy, tooOld));
         }
         all.addMovedKeys(addsQueues || change.getQueueCount() > hosts.totalQueueCount());
         all.addClientErrors();
