@@ -102,16 +102,20 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
 
     boolean delete(String name) {
         // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
-        Set<String> places =
-                describeInEachBrokerGroup(targets.brokerGroups(), name).keySet();
-        if (places.size() > 1) {
+        List<String> brokerGroups = targets.brokerGroups();
+        Set<String> places = describeInEachBrokerGroup(brokerGroups, name).keySet();
+        if (brokerGroups.size() > 1) {
             places.forEach(where -> requireNoConsumer(where, name));
         }
         DeleteGroupRequest request =
                 DeleteGroupRequest.newBuilder().setName(name).build();
-        targets.sendToEachBrokerGroup(
-                places, AdminGrpc.getDeleteGroupMethod(), any -> request, "deleting consumer group " + name);
-        return !places.isEmpty();
+        // A broker group can have retries of a consumer group that has stored no offset there.
+        return !targets.sendToEachBrokerGroup(
+                        brokerGroups,
+                        AdminGrpc.getDeleteGroupMethod(),
+                        any -> request,
+                        "deleting consumer group " + name)
+                .isEmpty();
     }
 
     /**

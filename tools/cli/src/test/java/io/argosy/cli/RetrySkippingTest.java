@@ -4,10 +4,12 @@ import static io.argosy.cli.TestClusters.awaitCommand;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.client.ArgosyException;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.server.remoting.RequestCode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -132,6 +134,44 @@ final class RetrySkippingTest extends GrowingCluster {
     }
 
     /** Gives each message a pending and a due retry, and commits the end of its queue. */
+    @Test
+    @Order(6)
+    void javaClientDeletesTheRetriesInABrokerGroupWithoutOffsets() throws IOException {
+        createTopic("invoices --broker-group g2 --queues 1");
+        String id = call("g2", RequestCode.SEND, "failed", "topic", "invoices", "queueId", "0")
+                .field("msgId");
+        runOk("g1", "group create retired --broker-group g1");
+        String offset = Long.toString(HexFormat.fromHexDigitsToLong(id, 16, 32));
+        call(
+                "g2",
+                RequestCode.SEND_BACK,
+                "",
+                "group",
+                "retired",
+                "originTopic",
+                "invoices",
+                "offset",
+                offset,
+                "delayLevel",
+                "" + NOW);
+        runOk("g2", "topic describe %RETRY%retired --broker-group g2");
+
+        runOk("g1", "user create root --superuser --secret-from", secretFile.toString());
+
+        try (var client = TestClusters.clientBuilder(nameServerAddress())
+                .accessKey("root", Files.readString(secretFile))
+                .build()) {
+            awaitCommand()
+                    .ignoreExceptionsInstanceOf(ArgosyException.class)
+                    .until(() -> client.admin().describeGroup("retired").isPresent());
+            assertThat(client.admin().deleteGroup("retired")).isTrue();
+        }
+
+        assertThat(runOk("g2", "topic list --broker-group g2").out())
+                .doesNotContain("%RETRY%retired")
+                .contains("%RETRY%billing");
+    }
+
     private void failAll(String group) throws IOException {
         for (String body : new TreeSet<>(ids.keySet())) {
             String[] parts = body.split("-", -1);
