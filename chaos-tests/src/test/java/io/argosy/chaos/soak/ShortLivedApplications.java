@@ -2,6 +2,7 @@ package io.argosy.chaos.soak;
 
 import static io.argosy.chaos.soak.KafkaSoakClients.POLL_TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.chaos.ClientProgram;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.GroupProtocol;
@@ -155,14 +157,17 @@ final class ShortLivedApplications {
     private void runRemotingClients(String name) throws Exception {
         Path home = Path.of(System.getProperty("argosy.home"));
         var command = RemotingProgramCommand.processBuilder(home, cluster.directory(), cluster.endpoints());
+        List<String> errors = new CopyOnWriteArrayList<>();
         try (var program = new ClientProgram(command, cluster.directory().resolve("logs/short-lived.log"), words -> {
             if (words[0].equals("> got")) {
                 received.add(words[2]);
+            } else if (words[0].equals("> refused") || words[0].equals("> failed")) {
+                errors.add(String.join(" ", words));
             }
         })) {
             program.sendCommand("consume", name, name);
             BODIES.forEach(body -> program.sendCommand("send", name, name, "tag", body, body));
-            awaitAll(name, () -> {});
+            awaitAll(name, () -> assertThat(errors).as("errors of %s", name).isEmpty());
         }
     }
 

@@ -54,6 +54,9 @@ final class ConsumerStartTest extends GrowingCluster {
         runOk("g1", "group seek filtered fifo --to-earliest");
 
         assertThat(receive("filtered", "fifo", Filter.tags("wanted"), 2)).containsExactly("wanted", "wanted");
+        awaitCommand()
+                .untilAsserted(() -> assertThat(runForJsonField("group describe filtered", "lag"))
+                        .isEqualTo("0"));
     }
 
     @Test
