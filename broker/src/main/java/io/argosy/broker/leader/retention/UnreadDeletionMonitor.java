@@ -207,7 +207,7 @@ public final class UnreadDeletionMonitor {
                 "{} topic={} messages={}; to keep such messages longer, increase the topic's retention or its reserve",
                 ResourceNames.isDlqTopic(topic)
                         ? "dead letters were deleted before they were redriven"
-                        : "messages were deleted from queues that no consumer group had started to read",
+                        : "messages were deleted from queues that no consumer group had started to read in this broker group",
                 topic,
                 loss.messages());
     }
