@@ -8,6 +8,7 @@ import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.raft.storage.ForwardingDisk;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerArguments;
@@ -45,6 +46,7 @@ final class FileConfiguredBroker implements AutoCloseable {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final PeerProver prover;
     private final ManagedChannel adminChannel;
+    private volatile long freeBytesMax = Long.MAX_VALUE;
 
     /** @param keys {@code dotted.name: value}, each */
     FileConfiguredBroker(Path directory, String... keys) throws Exception {
@@ -87,12 +89,22 @@ final class FileConfiguredBroker implements AutoCloseable {
         return Broker.start(
                 BrokerConfigKeys.configOf(config),
                 new ConfigReloader.ConfigSource(config, this::readConfig),
-                new FileSystemDisk(),
+                new ForwardingDisk(new FileSystemDisk()) {
+                    @Override
+                    public long usableBytes(Path path) throws IOException {
+                        return Math.min(freeBytesMax, super.usableBytes(path));
+                    }
+                },
                 InstantSource.system(),
                 ReplicaResources.ofOwnProcess(),
                 (exitCode, cause) -> {
                     throw new AssertionError("the replica halted", cause);
                 });
+    }
+
+    /** Makes the disk report at most this much free space. */
+    void limitFreeSpace(long bytes) {
+        freeBytesMax = bytes;
     }
 
     /** Restarts the broker with the current file. The admin channel is not authenticated again. */

@@ -28,7 +28,6 @@ import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListClientsRequest;
-import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v1.WhenFull;
@@ -253,11 +252,8 @@ final class TenantNamesTest {
             assertThat(sendLargeMessage("bank%payments.bank").code()).isZero();
         }
         setRejectWhenFull("bank%payments.bank");
-        // The backlog of 20 MiB may not be deleted, and exceeds the lower limit.
-        server.writeConfig("raft.maxBytes: 16MiB");
-        assertOk(server.adminChannel()
-                .reload(ReloadRequest.newBuilder().setMayDelete(true).build())
-                .getStatus());
+        // The backlog of 20 MiB may not be deleted, and nearly fills the disk.
+        server.limitFreeSpace(1 << 20);
         sendUntilError("shop%orders", "messages to all topics are rejected");
         assertOnlyOperatorsSeeOtherTenant();
 
