@@ -117,8 +117,11 @@ final class BrokerComparisonRunner {
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
     private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.atLeast(20);
 
-    /** The same, if the new workload runs other code, such as that of a consumer or for much smaller messages. */
+    /** The same, if the new workload runs other code, such as that for much smaller messages. */
     private static final WarmUpPolicy MEDIUM_WARM_UP = WarmUpPolicy.atLeast(45);
+
+    /** The same, if the new workload adds a consumer. */
+    private static final WarmUpPolicy CONSUMER_WARM_UP = WarmUpPolicy.atLeast(120);
 
     private static final int WARM_UP_ROUND = 0;
 
@@ -173,9 +176,7 @@ final class BrokerComparisonRunner {
                 case LATENCY -> measureLatency();
                 case BACKLOG -> measureBacklog();
                 case CONSUME ->
-                    measureOnNewTopic(
-                            ComparisonWorkload.CONSUME,
-                            candidates(ComparisonClients::consumed, KAFKA, ARGOSY, RABBITMQ, SYSTEM_ARGOSY_BASELINE));
+                    measureConsuming(ComparisonWorkload.CONSUME, KAFKA, ARGOSY, RABBITMQ, SYSTEM_ARGOSY_BASELINE);
                 case END_TO_END ->
                     measureEndToEnd(ComparisonWorkload.END_TO_END, ARGOSY, RABBITMQ, KAFKA, SYSTEM_ARGOSY_BASELINE);
                 case KAFKA_PRODUCER ->
@@ -223,6 +224,11 @@ final class BrokerComparisonRunner {
 
     /** Returns a candidate for each of the named systems that takes part in this comparison. */
     private List<Candidate> candidates(Function<String, Workload> workload, String... names) {
+        return candidates(workload, MEDIUM_WARM_UP, names);
+    }
+
+    /** @param laterWarmUp applies to a system whose client and servers have already sent batches */
+    private List<Candidate> candidates(Function<String, Workload> workload, WarmUpPolicy laterWarmUp, String... names) {
         return Stream.of(names)
                 .filter(systems::containsKey)
                 .map(name -> {
@@ -231,7 +237,7 @@ final class BrokerComparisonRunner {
                             load.driver().equals(batched(name).driver())
                                     && system(name).isWarmedUpFor(batched(name));
                     return new Candidate(
-                            name, system(name), load, hasWarmClientAndServers ? MEDIUM_WARM_UP : fullWarmUp(name));
+                            name, system(name), load, hasWarmClientAndServers ? laterWarmUp : fullWarmUp(name));
                 })
                 .toList();
     }
@@ -311,6 +317,10 @@ final class BrokerComparisonRunner {
             }
             warmUpAndMeasureProducing(row, candidate, round, 8);
         });
+    }
+
+    private void measureConsuming(ComparisonWorkload row, String... names) throws IOException, InterruptedException {
+        measureOnNewTopic(row, candidates(ComparisonClients::consumed, CONSUMER_WARM_UP, names));
     }
 
     private void measureProducerToolWithDefaults() throws IOException, InterruptedException {
@@ -424,8 +434,7 @@ final class BrokerComparisonRunner {
         try (delay) {
             measureOnNewTopic(
                     ComparisonWorkload.DELAYED_THROUGHPUT, candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA));
-            measureOnNewTopic(
-                    ComparisonWorkload.DELAYED_CONSUME, candidates(ComparisonClients::consumed, ARGOSY, KAFKA));
+            measureConsuming(ComparisonWorkload.DELAYED_CONSUME, ARGOSY, KAFKA);
             measureEndToEnd(ComparisonWorkload.DELAYED_END_TO_END, ARGOSY, RABBITMQ);
             stopAllExcept(ComparisonWorkload.DELAYED_END_TO_END, List.of());
         }
@@ -504,9 +513,7 @@ final class BrokerComparisonRunner {
         Workload sends = ComparisonClients.singleRemotingSends();
         Workload consumed = ComparisonClients.consumed(ComparisonClients.REMOTING);
         List<Candidate> candidates = shortenWarmUpAfter(
-                sends,
-                WarmUpPolicy.atLeast(120),
-                candidates(name -> consumed, ARGOSY, ROCKETMQ, SYSTEM_ARGOSY_BASELINE));
+                sends, CONSUMER_WARM_UP, candidates(name -> consumed, ARGOSY, ROCKETMQ, SYSTEM_ARGOSY_BASELINE));
         runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
             if (round == WARM_UP_ROUND) {
                 deleteEarlierTopic(candidate, sends);

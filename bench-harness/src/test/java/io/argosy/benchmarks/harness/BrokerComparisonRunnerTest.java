@@ -101,6 +101,15 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
+    void consumerWarmsUpForTwoMinutesAfterBatchedSends() throws Exception {
+        ComparisonResults results = run(Part.THROUGHPUT_1K, Part.CONSUME, Part.DELAY);
+
+        assertThat(warmUpSeconds(results, ComparisonWorkload.CONSUME, KAFKA)).containsExactly(120.0);
+        assertThat(warmUpSeconds(results, ComparisonWorkload.DELAYED_CONSUME, ARGOSY))
+                .containsExactly(120.0);
+    }
+
+    @Test
     void rowsOfTheTunedProducerShareTheirRounds() throws Exception {
         argosyAsync.rate = 300;
         kafka.rate = 250;
