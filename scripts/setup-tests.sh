@@ -147,6 +147,8 @@ setup_kafka_clients() {
   for version in 2.8.2 3.9.1 4.4.0; do
     from_maven "kafka-java-$version" "$sources/java/pom.xml" "-Dkafka.version=$version"
   done
+  [ -e "$tools/java-17/installed" ] || create_conda_environment "$tools/java-17" openjdk=17
+  touch "$tools/java-17/installed"
   from_maven kafka-spring "$sources/spring/pom.xml"
   from_maven kafka-frameworks "$sources/frameworks/pom.xml"
   from_maven kafka-flink "$sources/flink/pom.xml"

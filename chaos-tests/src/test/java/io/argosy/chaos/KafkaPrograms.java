@@ -25,6 +25,13 @@ final class KafkaPrograms {
         return java(client, joinEntries(installed("kafka-" + client).resolve("lib")), source, mainClass);
     }
 
+    /** Clients before 3.9.1 cannot use SASL on Java 24 or later, which no longer support {@code Subject.getSubject}. */
+    static ProcessBuilder onJava17(String client, String source) throws IOException {
+        return withJava(
+                new ProcessBuilder(installed("java-17") + "/bin/java", SOURCES + "/" + source),
+                joinEntries(installed("kafka-" + client).resolve("lib")));
+    }
+
     /** Uses the client of the version {@link ApacheKafka#VERSION}. */
     static ProcessBuilder javaOfBroker(String source, String mainClass) throws IOException {
         return java("broker", joinEntries(ApacheKafka.libraries()), source, mainClass);

@@ -100,6 +100,7 @@ class KafkaSecuredApplicationsIT {
             case "kafka-python" -> KafkaPrograms.python("secured_kafka_python.py");
             case "sarama" -> KafkaPrograms.sarama("secured.go");
             case "kafkajs" -> KafkaPrograms.kafkaJs("secured.js");
+            case "java-2.8.2" -> KafkaPrograms.onJava17(client, "java/Secured.java");
             default -> KafkaPrograms.java(client, "java/Secured.java", "Secured");
         };
         write("client.properties", javaSettings(mechanism));
