@@ -74,6 +74,8 @@ public final class ArgosyAdmin {
      *
      * @return false if the topic already exists, in which case it is not changed; also false if an earlier attempt
      *     created it and the response was lost
+     * @throws ArgosyException.Refused if the {@linkplain #inBrokerGroups selected} broker groups are being drained, or if
+     *     another one has the topic with other settings
      */
     public boolean createTopic(String name, TopicOptions options) {
         return new TopicAdmin(targets).create(options.toCreateRequest(ArgumentChecks.requireValidTopic(name)));

@@ -6,6 +6,7 @@ import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.FeatureLevelCheck;
+import io.argosy.client.internal.admin.SelectedHostRules;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.client.internal.admin.TopicParts;
 import io.argosy.proto.v1.AdminGrpc;
@@ -20,9 +21,12 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.route.PartitionMap;
+import io.argosy.wire.topic.TopicValues;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -44,6 +48,9 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                     "the cluster lacks one of the broker groups " + request.getPartitionGroupsList(),
                     Code.BAD_REQUEST_VALUE);
         }
+        if (!targets.selectedGroups().isEmpty()) {
+            requireUsableSelection(cluster, request);
+        }
         String chosen = request.getPartitionGroupsCount() > 0
                 ? request.getPartitionGroups(0)
                 : BrokerGroupChooser.candidatesForTopic(name, BrokerGroupChooser.availableGroups(cluster.groups()))
@@ -62,6 +69,40 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                     "the topic was created without a reserve: ");
         }
         return created;
+    }
+
+    private void requireUsableSelection(AdminBrokerGroupTargets.Cluster selected, CreateTopicRequest request) {
+        AdminBrokerGroupTargets.Cluster whole =
+                new AdminBrokerGroupTargets(targets.calls(), Set.of()).describeCluster();
+        rejectIfPresent(SelectedHostRules.drainProblem(
+                BrokerGroupChooser.availableGroups(selected.groups()), whole.groups(), 1));
+        if (TopicValues.of(request).equals(TopicValues.NONE)) {
+            return;
+        }
+        List<TopicInfo> copies = new ArrayList<>();
+        for (String other : whole.availableGroups()) {
+            if (!selected.groupNames().contains(other)) {
+                findIfReachable(other, request.getName()).ifPresent(copies::add);
+            }
+        }
+        rejectIfPresent(SelectedHostRules.sharedSettingsProblem(request, copies));
+    }
+
+    /** A selection must keep working while another broker group fails. */
+    private Optional<TopicInfo> findIfReachable(String brokerGroup, String name) {
+        try {
+            return Optional.ofNullable(describeInEachBrokerGroup(List.of(brokerGroup), name)
+                            .get(brokerGroup))
+                    .map(DescribeTopicResponse::getTopic);
+        } catch (ArgosyException.NotReachable | ArgosyException.UnknownOutcome | ArgosyException.Busy _) {
+            return Optional.empty();
+        }
+    }
+
+    private static void rejectIfPresent(Optional<String> problem) {
+        if (problem.isPresent()) {
+            throw new ArgosyException.Refused(problem.get(), Code.BAD_REQUEST_VALUE);
+        }
     }
 
     private static void requireReservedSpaceApplied(
@@ -86,9 +127,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
             throw AdminBrokerGroupTargets.topicNotFound(name);
         }
         TopicChangePlanner whole = new TopicChangePlanner(change, places);
-        whole.validationError().ifPresent(problem -> {
-            throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
-        });
+        rejectIfPresent(whole.validationError());
         targets.requireSupported(FeatureLevelCheck.of(change), places.keySet());
         Map<String, AlterTopicRequest> requests = whole.requestsByBrokerGroup(
                 cluster.groups(), targets.calls().now().toEpochMilli());

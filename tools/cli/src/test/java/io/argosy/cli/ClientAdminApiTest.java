@@ -211,6 +211,20 @@ final class ClientAdminApiTest {
     }
 
     @Test
+    void furtherCopyWithOtherSettingsIsRejected() {
+        TopicOptions nineDays = new TopicOptions().retention(Duration.ofDays(9));
+        admin.inBrokerGroups("g1").createTopic("copied", nineDays);
+
+        assertRejected(
+                Code.BAD_REQUEST,
+                "exists in another broker group with other settings",
+                () -> admin.inBrokerGroups("g2")
+                        .createTopic("copied", new TopicOptions().retention(Duration.ofDays(1))));
+
+        assertThat(admin.inBrokerGroups("g2").createTopic("copied", nineDays)).isTrue();
+    }
+
+    @Test
     void topicDescriptionSumsBothBrokerGroups() {
         createInBothGroups("wide", 2);
 
@@ -379,6 +393,25 @@ final class ClientAdminApiTest {
         other.close();
 
         assertThatThrownBy(() -> other.admin().topics()).isInstanceOf(ArgosyException.Closed.class);
+    }
+
+    /** The drain spreads the topics of the other tests, so it follows them. */
+    @Test
+    @Order(Integer.MAX_VALUE - 1)
+    void drainingBrokerGroupGetsNoNewTopic() {
+        runOk("broker-group drain g1 --yes");
+        try {
+            assertRejected(
+                    Code.BAD_REQUEST,
+                    "is being drained",
+                    () -> admin.inBrokerGroups("g1").createTopic("late"));
+
+            admin.inBrokerGroups("g1", "g2").createTopic("late");
+
+            assertThat(admin.describeTopic("late").orElseThrow().brokerGroups()).containsExactly("g2");
+        } finally {
+            runOk("broker-group undrain g1");
+        }
     }
 
     @Test

@@ -10,7 +10,7 @@ import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.FeatureLevelCheck;
-import io.argosy.client.internal.admin.SettingsRequestBuilder;
+import io.argosy.client.internal.admin.SelectedHostRules;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -25,7 +25,6 @@ import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.error.Notice;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.TopicPlacementPolicy;
-import io.argosy.wire.topic.TopicSetting;
 import io.argosy.wire.topic.TopicValues;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,14 +174,8 @@ public record CreateTopic(
         if (!hosts.isEmpty()) {
             return hosts;
         }
-        if (fanOut.hasGroupSelection() && candidates.stream().anyMatch(Group::leaving)) {
-            List<String> accepting = BrokerGroupChooser.names(BrokerGroupChooser.nonDrainingGroups(admin.groups()));
-            CommandFailure.rejectIfPresent(
-                    BrokerGroupChooser.names(candidates).stream()
-                                    .filter(accepting::contains)
-                                    .count()
-                            < count,
-                    "a selected broker group is being drained; select another one, or run 'argosy broker-group undrain'");
+        if (fanOut.hasGroupSelection()) {
+            CommandFailure.rejectIfPresent(SelectedHostRules.drainProblem(candidates, admin.groups(), count));
         }
         List<Group> takers = BrokerGroupChooser.candidatesForTopic(
                 name, found.stream().map(GroupResult::group).toList());
@@ -208,7 +201,7 @@ public record CreateTopic(
                 () -> admin.forGroup(host).describeTopic(name, false).getTopic());
     }
 
-    /** All copies share their settings and their pin. Brokers accept a copy beside an import, because a migration creates those. */
+    /** Brokers accept a copy beside an import, because a migration creates those. */
     private void requireNoEffectOnOtherHosts(AdminClient admin, boolean pinned) {
         var copies = new BrokerGroupFanOut(_ -> {})
                         .query(
@@ -221,17 +214,8 @@ public record CreateTopic(
         CommandFailure.rejectIfPresent(
                 copies.stream().anyMatch(TopicInfo::getImporting),
                 TopicPlacementPolicy.importingText(name, "another broker group"));
-        if (copies.isEmpty()) {
-            return;
-        }
-        TopicInfo existing = SettingsRequestBuilder.newestSettingsOf(copies);
-        var changes = TopicValues.of(request(0))
-                .filter((setting, value) -> setting != TopicSetting.TYPE && value != setting.valueIn(existing));
-        CommandFailure.rejectIfPresent(
-                TopicPlacementPolicy.singleHostReason(existing).isEmpty()
-                        && (pinned || !changes.equals(TopicValues.NONE)),
-                "topic " + name + " exists in another broker group with other settings, which all its hosts share. Add"
-                        + " the broker group with 'argosy topic spread', and change the settings with 'argosy topic alter'");
+        CommandFailure.rejectIfPresent(SelectedHostRules.sharedSettingsProblem(
+                request(0).toBuilder().setPin(pinned).build(), copies));
     }
 
     /** A host that rejects a dry run gets its request first, so that its audit log records the error, and no other gets a copy. */
