@@ -126,6 +126,7 @@ final class TopicSequence {
         }
         Map<?, String> expected = current.settings();
         require("all hosts get the same settings", () -> read(phase, topics).isSynchronized());
+        require("all hosts list each other's queues", () -> read(phase, topics).hasCompleteQueueLists());
         current = read(phase, topics);
         if (!current.settings().equals(expected)) {
             violations.add("the synchronization keeps the settings, but they became " + current);

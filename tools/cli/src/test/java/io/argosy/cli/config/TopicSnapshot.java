@@ -40,6 +40,17 @@ record TopicSnapshot(SortedMap<String, TopicInfo> copies) {
         return copies.values().stream().allMatch(copy -> settingsOf(copy).equals(settings()));
     }
 
+    /** The hosts of an ordered topic without a partition map record each other's queues in the background. */
+    boolean hasCompleteQueueLists() {
+        if (!has(TopicSetting.ORDERED, "true") || map().isPresent()) {
+            return true;
+        }
+        return copies.entrySet().stream()
+                .allMatch(copy -> copies.keySet().stream()
+                        .allMatch(host ->
+                                host.equals(copy.getKey()) || copy.getValue().containsOtherHostQueues(host)));
+    }
+
     private static Map<TopicSetting, String> settingsOf(TopicInfo copy) {
         Map<TopicSetting, String> texts = new EnumMap<>(TopicSetting.class);
         for (TopicSetting setting : TopicSetting.values()) {
