@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.argosy.chaos.faulty.FaultControlFile;
+import io.argosy.chaos.faulty.FaultControlFile.FaultKind;
+import io.argosy.chaos.faulty.FaultyBroker;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
@@ -14,6 +17,7 @@ import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -33,6 +37,9 @@ class DiskFullIT {
 
     /** 15 MiB, which is within the topic's share of the first limit, and above 90% of the second. */
     private static final int BACKLOG_MESSAGES = 240;
+
+    /** A lower limit that leaves undeletable messages above 80% applies only after an hour. */
+    private static final Duration PAST_GRACE_PERIOD = Duration.ofMinutes(62);
 
     @AutoClose
     private static TestCluster cluster;
@@ -58,7 +65,12 @@ class DiskFullIT {
 
         // A refuse topic stops at its share, so it fills the storage only if the limit is lowered.
         cluster.stop();
-        cluster.withEnvironment(Map.of("ARGOSY_RAFT_MAX_BYTES", "16MiB")).start();
+        Map<String, String> environment = new HashMap<>(FaultyBroker.environment());
+        environment.put("ARGOSY_RAFT_MAX_BYTES", "16MiB");
+        cluster.withEnvironment(environment).start();
+        for (int replica = 1; replica <= cluster.replicaCount(); replica++) {
+            FaultControlFile.of(cluster.directory(), replica).activate(FaultKind.CLOCK, PAST_GRACE_PERIOD.toMillis());
+        }
 
         try (RawGrpcClient client = connectToLeader()) {
             assertThat(sendUntilRejected(client, acknowledged))
