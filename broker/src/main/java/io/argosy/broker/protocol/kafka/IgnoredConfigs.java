@@ -13,6 +13,7 @@ import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.proto.v1.FlushMode;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * The topic settings that are accepted without effect: those that change neither the records that consumers read nor
@@ -29,7 +30,6 @@ final class IgnoredConfigs {
             ignored("compression.gzip.level", INT, -1),
             ignored("compression.lz4.level", INT, 9),
             ignored("compression.zstd.level", INT, 3),
-            ignored("errors.deadletterqueue.group.enable", BOOLEAN, false),
             ignored("file.delete.delay.ms", LONG, 60_000),
             ignored("flush.messages", LONG, Long.MAX_VALUE),
             ignored("flush.ms", LONG, Long.MAX_VALUE),
@@ -38,23 +38,26 @@ final class IgnoredConfigs {
             ignored("leader.replication.throttled.replicas", LIST, ""),
             ignored("local.retention.bytes", LONG, -2),
             ignored("local.retention.ms", LONG, -2),
-            new Config(
-                    "max.decompressed.message.bytes",
-                    INT,
-                    RecordBatch.DECOMPRESSED_BYTES_MAX,
-                    "all topics have this limit"),
-            ignored("message.downconversion.enable", BOOLEAN, true),
-            ignored("message.format.version", STRING, "3.0-IV1"),
-            ignored("message.timestamp.difference.max.ms", LONG, Long.MAX_VALUE),
             ignored("preallocate", BOOLEAN, false),
-            ignored("remote.copy.lag.bytes", LONG, -1),
-            ignored("remote.copy.lag.ms", LONG, 0),
             ignored("remote.log.copy.disable", BOOLEAN, false),
             ignored("remote.log.delete.on.disable", BOOLEAN, false),
             ignored("segment.bytes", INT, 1 << 30),
             ignored("segment.index.bytes", INT, 10 << 20),
             ignored("segment.jitter.ms", LONG, 0),
             ignored("segment.ms", LONG, 604_800_000));
+
+    /**
+     * The types of the settings that some releases of Kafka 4 lack. A topic describes them only while they are set, because
+     * MirrorMaker 2 can copy defaults, and Kafka creates no topic with an unknown setting.
+     */
+    private static final Map<String, Byte> TYPES_OF_OTHER_RELEASES = Map.of(
+            "errors.deadletterqueue.group.enable", BOOLEAN,
+            "max.decompressed.message.bytes", INT,
+            "message.downconversion.enable", BOOLEAN,
+            "message.format.version", STRING,
+            "message.timestamp.difference.max.ms", LONG,
+            "remote.copy.lag.bytes", LONG,
+            "remote.copy.lag.ms", LONG);
 
     private IgnoredConfigs() {}
 
@@ -116,7 +119,7 @@ final class IgnoredConfigs {
                 .filter(config -> config.name().equals(name))
                 .map(Config::type)
                 .findFirst()
-                .orElse(STRING);
+                .orElse(TYPES_OF_OTHER_RELEASES.getOrDefault(name, STRING));
         return new Config(name, name, type, text, TopicConfigs.FROM_TOPIC, EXPLANATION);
     }
 

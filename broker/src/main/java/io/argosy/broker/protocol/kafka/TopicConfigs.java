@@ -109,7 +109,7 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
         return (int) host.getMembersList().stream().filter(MemberInfo::getVoter).count() / 2 + 1;
     }
 
-    /** Returns every setting that a topic accepts. */
+    /** Returns the topic's own settings, and the defaults of the others that every Kafka 4 knows. */
     List<Config> ofTopic(TopicInfo topic) {
         Map<String, String> declared = new TreeMap<>(topic.getKafkaSettingsMap());
         List<Config> configs = takeEffective(topic, declared);
