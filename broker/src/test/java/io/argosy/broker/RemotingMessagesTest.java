@@ -6,6 +6,7 @@ import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterSettings;
@@ -40,8 +41,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -293,6 +294,34 @@ class RemotingMessagesTest {
     }
 
     @Test
+    void followerThatLacksTheTopicCatchesUpBeforeASendBack() throws Exception {
+        CompletableFuture<Void> isPaused = new CompletableFuture<>();
+        CompletableFuture<Void> mayResume = new CompletableFuture<>();
+        cluster.broker(cluster.awaitLeader() % 3 + 1).leader().state().machine().onApplied(_ -> {
+            isPaused.complete(null);
+            mayResume.join();
+        });
+        try (RemotingSocket consumer = new RemotingSocket(followerPort, "app", SECRET)) {
+            requireSuccess(send(leaderSocket, "before-the-pause", "any", Map.of(), Map.of()));
+            await().until(isPaused::isDone);
+            requireSuccess(send(leaderSocket, "unapplied", "failed", Map.of(), Map.of()));
+            String position = Long.toString(pull("unapplied", 0).commitLogOffset());
+
+            consumer.send(SEND_BACK, Map.of("group", "early", "offset", position, "delayLevel", "1"), ByteString.EMPTY);
+            consumer.send(GET_ROUTE, Map.of("topic", "before-the-pause"), ByteString.EMPTY);
+            // The second response proves that the follower has read the first request.
+            ReceivedFrame first = consumer.nextFrame();
+            assertThat(first.opaque()).as(first.remark()).isEqualTo(2);
+            mayResume.complete(null);
+
+            requireSuccess(consumer.nextFrame());
+        } finally {
+            mayResume.complete(null);
+        }
+        assertThat(awaitRetry("early", 0).body()).isEqualTo("failed");
+    }
+
+    @Test
     void consumerOfADeadLetterQueueCanRetryAMessage() throws Exception {
         requireSuccess(sendRetryCopy(client, "first", "bad", 1, 0, Map.of("RETRY_TOPIC", "tasks")));
 
@@ -494,8 +523,6 @@ class RemotingMessagesTest {
 
     /** With a limit of 1 retry. */
     private static ReceivedFrame sendBack(String group, Stored message, Map<String, String> fields) throws IOException {
-        // The message was pulled from the leader, so the follower may not know its topic yet.
-        awaitViewMessage(String.format(Locale.ROOT, "%032X", message.commitLogOffset()));
         Map<String, String> usual = Map.of(
                 "group",
                 group,

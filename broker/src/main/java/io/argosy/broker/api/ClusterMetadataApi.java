@@ -28,6 +28,12 @@ public interface ClusterMetadataApi {
      */
     CompletableFuture<Description> describeTopics(Caller caller, TopicQuery query, Executor executor);
 
+    /**
+     * Completes when this replica has applied all topic changes that were committed before the call, or after a brief wait
+     * for a leader. Never fails.
+     */
+    CompletableFuture<?> synchronizeTopics();
+
     /** Returns the leader as this replica knows it; empty during an election. */
     Optional<Leader> leader();
 

@@ -99,6 +99,11 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         return takeSnapshot().thenApply(Snapshot::toCluster);
     }
 
+    @Override
+    public CompletableFuture<?> synchronizeTopics() {
+        return synchronizer.synchronize();
+    }
+
     private TopicLocator locator(ClusterView view) {
         if (ownGroupName.isEmpty()) {
             ownGroupName = dependencies.ownGroup.get().name();

@@ -23,6 +23,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -31,13 +32,16 @@ import java.util.function.Supplier;
  * Handles the request with which a remoting (TCP protocol) consumer returns a message that it failed to process. The
  * consumer commits its offset past that message. The broker therefore stores a delayed copy in the consumer group's
  * retry topic. After the last attempt, the copy goes to the dead-letter queue.
+ *
+ * @param topicSynchronizer waits until this replica knows the leader's topics
  */
 record ConsumerSendBackHandler(
         OffsetMessageIds offsetMessageIds,
         MessageRateTracker rates,
         InstantSource clock,
         LongSupplier dedupSenderIds,
-        Supplier<DelayLevels> delayLevels) {
+        Supplier<DelayLevels> delayLevels,
+        Supplier<CompletableFuture<?>> topicSynchronizer) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -59,8 +63,19 @@ record ConsumerSendBackHandler(
         String named = MessageQueuePosition.decode(position).inRetryTopic()
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.stringFieldOr("originTopic", "");
-        OffsetMessageIds.Location location =
-                offsetMessageIds.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notFoundError);
+        Supplier<Optional<OffsetMessageIds.Location>> lookup = () -> offsetMessageIds.locate(request, position, named);
+        Runnable readAndRetry = () -> readAndRetry(
+                request, group, position, lookup.get().orElseThrow(ConsumerSendBackHandler::notFoundError));
+        if (lookup.get().isPresent()) {
+            readAndRetry.run();
+        } else {
+            // A follower forwards sends and pulls, so it can deliver a message before it has applied its topic.
+            var _ = topicSynchronizer.get().thenRun(() -> request.runLater(readAndRetry));
+        }
+    }
+
+    private void readAndRetry(
+            RemotingRequest request, String group, long position, OffsetMessageIds.Location location) {
         PullAndOffsetHandler.readMessage(request, group, location.topic(), location.position(), found -> {
             Message message = found.filter(read -> isRequestedMessage(request, position, location.position(), read))
                     .orElseThrow(ConsumerSendBackHandler::notFoundError);

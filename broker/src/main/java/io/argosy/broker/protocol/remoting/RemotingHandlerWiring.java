@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -67,7 +68,8 @@ public final class RemotingHandlerWiring {
             MessageTraces traces,
             HostResolver resolver,
             TopicRegistrationWaiter registrationWaiter,
-            PullRouter pulls) {
+            PullRouter pulls,
+            Supplier<CompletableFuture<?>> topicSynchronizer) {
 
         public static Dependencies of(
                 BrokerServices services,
@@ -109,7 +111,8 @@ public final class RemotingHandlerWiring {
                             user -> services.authorizer().table().onlyNamespaceOf(user)),
                     HostResolver.SYSTEM,
                     nameServers,
-                    new DirectPullRouter(services));
+                    new DirectPullRouter(services),
+                    services.metadata()::synchronizeTopics);
         }
     }
 
@@ -143,8 +146,8 @@ public final class RemotingHandlerWiring {
         DedupSenderIdAllocator senders =
                 new DedupSenderIdAllocator(UUID.randomUUID().getMostSignificantBits());
         MessageRateTracker rates = new MessageRateTracker();
-        ConsumerSendBackHandler retries =
-                new ConsumerSendBackHandler(ids, rates, clock, senders::newId, dependencies.delayLevels);
+        ConsumerSendBackHandler retries = new ConsumerSendBackHandler(
+                ids, rates, clock, senders::newId, dependencies.delayLevels, dependencies.topicSynchronizer);
         RemotingSendHandler sending = new RemotingSendHandler(
                 routes, clients, ids, senders, retries, dependencies.admission, dependencies.traces, clock);
         RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.admission, clock);

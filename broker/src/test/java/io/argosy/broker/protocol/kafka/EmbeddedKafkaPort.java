@@ -107,6 +107,11 @@ public final class EmbeddedKafkaPort {
         }
 
         @Override
+        public CompletableFuture<?> synchronizeTopics() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public Optional<Leader> leader() {
             return Optional.empty();
         }

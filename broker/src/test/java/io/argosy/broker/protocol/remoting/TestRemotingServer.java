@@ -202,7 +202,8 @@ final class TestRemotingServer implements AutoCloseable {
                         new MessageTraces(() -> false, user -> ""),
                         host -> CompletableFuture.completedFuture(List.of()),
                         (topic, queueCount, task) -> task.run(),
-                        PullRouter.FORWARDING),
+                        PullRouter.FORWARDING,
+                        () -> CompletableFuture.completedFuture(null)),
                 request -> new ForwardingBrokerApi(request, () -> 0),
                 () -> 0);
         clients = handlers.clients;
