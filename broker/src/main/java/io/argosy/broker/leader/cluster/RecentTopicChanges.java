@@ -1,66 +1,64 @@
 package io.argosy.broker.leader.cluster;
 
 import io.argosy.broker.state.topic.TopicCatalog.Change;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 
-/** The latest consecutive changes of the topics, for a recipient that already has an earlier version. Thread-safe. */
+/**
+ * The last change of each recently changed topic, for a recipient that already has an earlier version. Of a deleted topic, it
+ * keeps only the name. Thread-safe.
+ */
 public final class RecentTopicChanges {
-    private static final int CHANGES_MAX = 4096;
+    static final int TOPICS_MAX = 4096;
 
-    private final Deque<Change> changes = new ArrayDeque<>();
+    /** In the order of their versions. */
+    private final SequencedMap<String, Change> lastByName = new LinkedHashMap<>();
+
+    /** Every topic that has changed after this version is listed. */
+    private long baseVersion;
 
     public synchronized void add(Change change) {
-        if (!changes.isEmpty() && change.version() != changes.getLast().version() + 1) {
-            changes.clear();
+        if (lastByName.isEmpty() || change.version() != latestVersion() + 1) {
+            lastByName.clear();
+            baseVersion = change.version() - 1;
         }
-        changes.add(change);
-        if (changes.size() > CHANGES_MAX) {
-            changes.remove();
+        lastByName.putLast(topicNameOf(change), change);
+        if (lastByName.size() > TOPICS_MAX) {
+            baseVersion = lastByName.pollFirstEntry().getValue().version();
         }
     }
 
     public synchronized void clear() {
-        changes.clear();
+        lastByName.clear();
     }
 
     /** Returns the version after the latest change; -1 if there is none. */
     public synchronized long latestVersion() {
-        return changes.isEmpty() ? -1 : changes.getLast().version();
+        return lastByName.isEmpty() ? -1 : lastByName.lastEntry().getValue().version();
     }
 
     /** Returns each topic's last change after the version, by name; empty if the changes do not reach back that far. */
     public synchronized Optional<Map<String, Change>> since(long version) {
-        if (changes.isEmpty() || changes.getFirst().version() > version + 1) {
+        if (lastByName.isEmpty() || version < baseVersion) {
             return Optional.empty();
         }
-        Deque<Change> newer = new ArrayDeque<>();
-        for (Iterator<Change> newestFirst = changes.descendingIterator(); newestFirst.hasNext(); ) {
-            Change change = newestFirst.next();
+        SequencedMap<String, Change> newer = new LinkedHashMap<>();
+        for (Change change : lastByName.sequencedValues().reversed()) {
             if (change.version() <= version) {
                 break;
             }
-            newer.addFirst(change);
+            newer.putFirst(topicNameOf(change), change);
         }
-        Map<String, Change> lastByName = new LinkedHashMap<>();
-        newer.forEach(change -> lastByName.put(topicNameOf(change), change));
-        return Optional.of(lastByName);
+        return Optional.of(newer);
     }
 
     private static String topicNameOf(Change change) {
-        if (change instanceof Change.Created created) {
-            return created.topic().name();
-        }
-        if (change instanceof Change.Altered altered) {
-            return altered.topic().name();
-        }
-        if (change instanceof Change.Deleted deleted) {
-            return deleted.name();
-        }
-        throw new AssertionError(change);
+        return switch (change) {
+            case Change.Created created -> created.topic().name();
+            case Change.Altered altered -> altered.topic().name();
+            case Change.Deleted deleted -> deleted.name();
+        };
     }
 }
