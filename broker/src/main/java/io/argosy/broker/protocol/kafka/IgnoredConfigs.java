@@ -13,7 +13,7 @@ import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.proto.v1.FlushMode;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
 
 /**
  * The topic settings that are accepted without effect: those that change neither the records that consumers read nor
@@ -22,11 +22,11 @@ import java.util.Map;
 final class IgnoredConfigs {
     private static final String EXPLANATION = "has no effect in Argosy";
 
-    /**
-     * The settings that only this class knows, with Kafka's defaults. Tools such as Spring's {@code KafkaAdmin} change only
-     * the settings that a topic describes.
-     */
-    static final List<Config> DEFAULTS = List.of(
+    /** @param describedDefault the value that a topic describes while the setting is not set */
+    private record Setting(String name, byte type, Optional<Object> describedDefault) {}
+
+    /** The settings that only this class knows. */
+    private static final List<Setting> SETTINGS = List.of(
             ignored("compression.gzip.level", INT, -1),
             ignored("compression.lz4.level", INT, 9),
             ignored("compression.zstd.level", INT, 3),
@@ -44,25 +44,36 @@ final class IgnoredConfigs {
             ignored("segment.bytes", INT, 1 << 30),
             ignored("segment.index.bytes", INT, 10 << 20),
             ignored("segment.jitter.ms", LONG, 0),
-            ignored("segment.ms", LONG, 604_800_000));
+            ignored("segment.ms", LONG, 604_800_000),
+            ofSomeReleases("errors.deadletterqueue.group.enable", BOOLEAN),
+            ofSomeReleases("max.decompressed.message.bytes", INT),
+            ofSomeReleases("message.downconversion.enable", BOOLEAN),
+            ofSomeReleases("message.format.version", STRING),
+            ofSomeReleases("message.timestamp.difference.max.ms", LONG),
+            ofSomeReleases("remote.copy.lag.bytes", LONG),
+            ofSomeReleases("remote.copy.lag.ms", LONG));
 
-    /**
-     * The types of the settings that some releases of Kafka 4 lack. A topic describes them only while they are set, because
-     * MirrorMaker 2 can copy defaults, and Kafka creates no topic with an unknown setting.
-     */
-    private static final Map<String, Byte> TYPES_OF_OTHER_RELEASES = Map.of(
-            "errors.deadletterqueue.group.enable", BOOLEAN,
-            "max.decompressed.message.bytes", INT,
-            "message.downconversion.enable", BOOLEAN,
-            "message.format.version", STRING,
-            "message.timestamp.difference.max.ms", LONG,
-            "remote.copy.lag.bytes", LONG,
-            "remote.copy.lag.ms", LONG);
+    /** Tools such as Spring's {@code KafkaAdmin} change only the settings that a topic describes. */
+    static final List<Config> DEFAULTS = SETTINGS.stream()
+            .flatMap(setting ->
+                    setting
+                            .describedDefault
+                            .map(value -> new Config(setting.name, setting.type, value, EXPLANATION))
+                            .stream())
+            .toList();
 
     private IgnoredConfigs() {}
 
-    private static Config ignored(String name, byte type, Object value) {
-        return new Config(name, type, value, EXPLANATION);
+    private static Setting ignored(String name, byte type, Object kafkaDefault) {
+        return new Setting(name, type, Optional.of(kafkaDefault));
+    }
+
+    /**
+     * Some releases of Kafka 4 lack the setting. A topic describes it only while it is set, because MirrorMaker 2 can copy
+     * defaults, and Kafka creates no topic with an unknown setting.
+     */
+    private static Setting ofSomeReleases(String name, byte type) {
+        return new Setting(name, type, Optional.empty());
     }
 
     /** @throws AdminRejection unless the value is valid, and can be ignored */
@@ -115,11 +126,11 @@ final class IgnoredConfigs {
 
     /** Describes a setting that a topic has declared. The admin protocol stores any name. */
     static Config declared(String name, String text) {
-        byte type = DEFAULTS.stream()
-                .filter(config -> config.name().equals(name))
-                .map(Config::type)
+        byte type = SETTINGS.stream()
+                .filter(setting -> setting.name.equals(name))
+                .map(Setting::type)
                 .findFirst()
-                .orElse(TYPES_OF_OTHER_RELEASES.getOrDefault(name, STRING));
+                .orElse(STRING);
         return new Config(name, name, type, text, TopicConfigs.FROM_TOPIC, EXPLANATION);
     }
 
