@@ -27,8 +27,13 @@ import java.util.function.Function;
  */
 record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
 
-    /** The selected broker groups and their availability, as reported by the cluster at one point in time. */
-    record Cluster(List<Group> groups) {
+    /**
+     * The broker groups and their availability, as reported by the cluster at one point in time.
+     *
+     * @param groups the selected broker groups
+     * @param allGroups the selected and the other broker groups
+     */
+    record Cluster(List<Group> groups, List<Group> allGroups) {
 
         List<String> groupNames() {
             return BrokerGroupChooser.names(groups);
@@ -56,16 +61,18 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
     Cluster describeCluster() {
         CallbackDeadlockGuard.checkMayBlock();
         var description = ClusterDescription.of(ArgosyClient.await(calls.brokerGroups()));
-        Cluster whole = new Cluster(BrokerGroupChooser.members(description));
+        List<Group> all = BrokerGroupChooser.members(description);
+        List<String> allNames = BrokerGroupChooser.names(all);
         for (String name : selectedGroups) {
-            if (!whole.groupNames().contains(name)) {
-                throw notFound(
-                        "there is no broker group " + name + "; there are: " + String.join(", ", whole.groupNames()));
+            if (!allNames.contains(name)) {
+                throw notFound("there is no broker group " + name + "; there are: " + String.join(", ", allNames));
             }
         }
-        return new Cluster(whole.groups.stream()
-                .filter(group -> selectedGroups.isEmpty() || selectedGroups.contains(group.name()))
-                .toList());
+        return new Cluster(
+                all.stream()
+                        .filter(group -> selectedGroups.isEmpty() || selectedGroups.contains(group.name()))
+                        .toList(),
+                all);
     }
 
     /**

@@ -21,14 +21,12 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.route.PartitionMap;
-import io.argosy.wire.topic.TopicValues;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** Implements the topic operations of {@link ArgosyAdmin}. */
 record TopicAdmin(AdminBrokerGroupTargets targets) {
@@ -71,29 +69,35 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         return created;
     }
 
-    private void requireUsableSelection(AdminBrokerGroupTargets.Cluster selected, CreateTopicRequest request) {
-        AdminBrokerGroupTargets.Cluster whole =
-                new AdminBrokerGroupTargets(targets.calls(), Set.of()).describeCluster();
+    private void requireUsableSelection(AdminBrokerGroupTargets.Cluster cluster, CreateTopicRequest request) {
         rejectIfPresent(SelectedHostRules.drainProblem(
-                BrokerGroupChooser.availableGroups(selected.groups()), whole.groups(), 1));
-        if (TopicValues.of(request).equals(TopicValues.NONE)) {
-            return;
-        }
-        List<TopicInfo> copies = new ArrayList<>();
-        for (String other : whole.availableGroups()) {
-            if (!selected.groupNames().contains(other)) {
-                findIfReachable(other, request.getName()).ifPresent(copies::add);
-            }
-        }
-        rejectIfPresent(SelectedHostRules.sharedSettingsProblem(request, copies));
+                BrokerGroupChooser.availableGroups(cluster.groups()), cluster.allGroups(), 1));
+        rejectIfPresent(SelectedHostRules.furtherCopyProblem(request, unselectedCopies(cluster, request.getName())));
     }
 
-    /** A selection must keep working while another broker group fails. */
-    private Optional<TopicInfo> findIfReachable(String brokerGroup, String name) {
+    /** Omits the broker groups that do not respond in time, because a selection must keep working while they fail. */
+    private List<TopicInfo> unselectedCopies(AdminBrokerGroupTargets.Cluster cluster, String name) {
+        var request = DescribeTopicRequest.newBuilder().setName(name).build();
+        List<CompletableFuture<DescribeTopicResponse>> responses =
+                BrokerGroupChooser.availableGroups(cluster.allGroups()).stream()
+                        .filter(group -> !cluster.groups().contains(group))
+                        .map(group -> targets.calls()
+                                .request(
+                                        group.name(),
+                                        AdminGrpc.getDescribeTopicMethod(),
+                                        request,
+                                        "describing topic " + name))
+                        .toList();
+        return responses.stream()
+                .flatMap(response -> awaitIfReachable(response).stream())
+                .filter(AdminBrokerGroupTargets::isSuccess)
+                .map(DescribeTopicResponse::getTopic)
+                .toList();
+    }
+
+    private static <R> Optional<R> awaitIfReachable(CompletableFuture<R> response) {
         try {
-            return Optional.ofNullable(describeInEachBrokerGroup(List.of(brokerGroup), name)
-                            .get(brokerGroup))
-                    .map(DescribeTopicResponse::getTopic);
+            return Optional.of(ArgosyClient.await(response));
         } catch (ArgosyException.NotReachable | ArgosyException.UnknownOutcome | ArgosyException.Busy _) {
             return Optional.empty();
         }

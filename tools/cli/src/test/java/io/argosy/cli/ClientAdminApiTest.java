@@ -5,6 +5,7 @@ import static io.argosy.client.TopicOptions.Type.FIFO;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -225,6 +226,22 @@ final class ClientAdminApiTest {
     }
 
     @Test
+    void topicThatIsBeingImportedGetsNoFurtherCopy() {
+        admin.inBrokerGroups("g1").createTopic("imported", new TopicOptions().queues(2));
+        try (var operator = Run.connectionOptions("-e " + ports.namesrvAt(0), "--secret-file=" + secret)
+                .openAdminClient()) {
+            Imports.begin(operator, "imported", "g1");
+        }
+
+        assertRejected(
+                Code.BAD_REQUEST,
+                "is being copied from RocketMQ",
+                () -> admin.inBrokerGroups("g2").createTopic("imported"));
+
+        admin.deleteTopic("imported");
+    }
+
+    @Test
     void topicDescriptionSumsBothBrokerGroups() {
         createInBothGroups("wide", 2);
 
@@ -425,6 +442,11 @@ final class ClientAdminApiTest {
         await().untilAsserted(() -> assertThatThrownBy(() -> hasty.deleteTopic("split"))
                 .isInstanceOf(ArgosyException.class)
                 .hasMessageContaining("broker group g2"));
+
+        // The name server may still list g2 as connected.
+        await().untilAsserted(() -> assertThatNoException()
+                .isThrownBy(() -> hasty.inBrokerGroups("g1").createTopic("selected")));
+        assertThat(admin.inBrokerGroups("g1").describeTopic("selected")).isPresent();
 
         await().until(() -> client.describeCluster().groups().stream()
                 .filter(group -> group.name().equals("g2"))

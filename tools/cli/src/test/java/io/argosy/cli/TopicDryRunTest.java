@@ -5,14 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
-import io.argosy.admin.change.CreateTopic;
 import io.argosy.broker.BrokerInternals;
 import io.argosy.client.TopicOptions;
-import io.argosy.proto.v1.ChangeImportRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -159,13 +156,7 @@ final class TopicDryRunTest extends GrowingCluster {
     private void beginImport(String topic, String brokerGroup) {
         try (var admin = Run.connectionOptions("-e " + nameServerAddress(), "--secret-file=" + secretFile)
                 .openAdminClient()) {
-            var host = admin.groups(List.of(brokerGroup)).get(0);
-            var begin = ChangeImportRequest.newBuilder()
-                    .setName(topic)
-                    .setTopicId(
-                            CreateTopic.find(admin, host, topic).orElseThrow().getTopicId())
-                    .setBeginWithQueues(2);
-            admin.request(host, stub -> stub.changeImport(begin.build()));
+            Imports.begin(admin, topic, brokerGroup);
         }
     }
 

@@ -141,15 +141,11 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             return List.of();
         }
         List<String> selected = fanOut.groups(admin).stream().map(Group::name).toList();
-        return admin.groups().stream()
+        List<Group> others = admin.groups().stream()
                 .filter(group ->
                         !selected.contains(group.name()) && group.leaderId().isPresent())
-                .flatMap(group -> CommandFailure.emptyOnFailure(
-                        failure -> failure.isRejected() || failure.isUnreachable(),
-                        () -> CreateTopic.find(admin, group, request.getName()))
-                        .stream())
-                .flatMap(Optional::stream)
                 .toList();
+        return CreateTopic.visibleCopies(admin, others, request.getName());
     }
 
     /** Asks a host to validate a change and to estimate its effects. An older broker only returns the topic. */

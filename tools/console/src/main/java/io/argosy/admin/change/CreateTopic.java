@@ -85,6 +85,17 @@ public record CreateTopic(
                 () -> admin.forGroup(brokerGroup).describeTopic(name, false).getTopic());
     }
 
+    /** Returns the topic's copies in those of the broker groups that respond and let the user describe it. */
+    static List<TopicInfo> visibleCopies(AdminClient admin, List<Group> brokerGroups, String name) {
+        return admin.requestInParallel(brokerGroups, group -> find(admin, group, name)).stream()
+                .flatMap(response ->
+                        CommandFailure.emptyOnFailure(
+                                failure -> failure.isPermanent() || failure.isUnreachable(), response)
+                                .stream())
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         return apply(admin, fanOut, /* pinned= */ false);
@@ -201,21 +212,10 @@ public record CreateTopic(
                 () -> admin.forGroup(host).describeTopic(name, false).getTopic());
     }
 
-    /** Brokers accept a copy beside an import, because a migration creates those. */
     private void requireNoEffectOnOtherHosts(AdminClient admin, boolean pinned) {
-        var copies = new BrokerGroupFanOut(_ -> {})
-                        .query(
-                                admin,
-                                BrokerGroupChooser.availableGroups(admin.groups()),
-                                host -> findIfPossible(admin, host))
-                        .stream()
-                        .flatMap(host -> host.response().stream())
-                        .toList();
-        CommandFailure.rejectIfPresent(
-                copies.stream().anyMatch(TopicInfo::getImporting),
-                TopicPlacementPolicy.importingText(name, "another broker group"));
-        CommandFailure.rejectIfPresent(SelectedHostRules.sharedSettingsProblem(
-                request(0).toBuilder().setPin(pinned).build(), copies));
+        CommandFailure.rejectIfPresent(SelectedHostRules.furtherCopyProblem(
+                request(0).toBuilder().setPin(pinned).build(),
+                visibleCopies(admin, BrokerGroupChooser.availableGroups(admin.groups()), name)));
     }
 
     /** A host that rejects a dry run gets its request first, so that its audit log records the error, and no other gets a copy. */

@@ -28,12 +28,17 @@ public final class SelectedHostRules {
                 "a selected broker group is being drained; select another one, or run 'argosy broker-group undrain'");
     }
 
-    /**
-     * All copies share their settings and their pin, so a new copy would not get the requested ones.
-     *
-     * @param copies the topic in the other broker groups
-     */
-    public static Optional<String> sharedSettingsProblem(CreateTopicRequest request, Collection<TopicInfo> copies) {
+    /** @param copies the topic in the other broker groups */
+    public static Optional<String> furtherCopyProblem(CreateTopicRequest request, Collection<TopicInfo> copies) {
+        // Brokers accept a copy beside an import, because a migration creates those.
+        if (copies.stream().anyMatch(TopicInfo::getImporting)) {
+            return Optional.of(TopicPlacementPolicy.importingText(request.getName(), "another broker group"));
+        }
+        return sharedSettingsProblem(request, copies);
+    }
+
+    /** All copies share their settings and their pin, so a new copy would not get the requested ones. */
+    private static Optional<String> sharedSettingsProblem(CreateTopicRequest request, Collection<TopicInfo> copies) {
         if (copies.isEmpty()) {
             return Optional.empty();
         }
