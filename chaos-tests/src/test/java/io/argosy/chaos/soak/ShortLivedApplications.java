@@ -43,6 +43,9 @@ final class ShortLivedApplications {
             IntStream.range(0, 50).mapToObj(number -> "message-" + number).toList();
     private static final int REPLAYED_MESSAGES = 5000;
 
+    /** For each step of an application. A lease lasts as long, because a batch is acknowledged message by message. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
     private final ProcessCluster cluster;
     private final KafkaSoakClients kafka;
     private final String replayedTopic;
@@ -79,7 +82,7 @@ final class ShortLivedApplications {
             case REPLAY -> replay(name);
         }
         // The brokers need a moment to notice that the consumers have left.
-        await().atMost(Duration.ofMinutes(2))
+        await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IllegalStateException.class)
                 .untilAsserted(() -> cluster.runCli("group", "delete", name, "--permanent", "--yes"));
         cluster.runCli("topic", "delete", name, "--permanent", "--yes");
@@ -145,7 +148,7 @@ final class ShortLivedApplications {
                 producer.send(RocketMqClientFactory.message(name, body));
             }
             awaitAll(name, () -> {
-                for (var message : consumer.receive(32, Duration.ofSeconds(30))) {
+                for (var message : consumer.receive(32, TIMEOUT)) {
                     onReceived(message.getBody());
                     consumer.ack(message);
                 }
@@ -175,7 +178,7 @@ final class ShortLivedApplications {
         try (var consumer = kafka.consumer(group, replayedTopic, GroupProtocol.CONSUMER)) {
             var count = new AtomicInteger();
             await("the replay of " + group)
-                    .atMost(Duration.ofMinutes(2))
+                    .atMost(TIMEOUT)
                     .pollInSameThread()
                     .pollInterval(Duration.ofMillis(1))
                     .until(() -> count.addAndGet(consumer.poll(POLL_TIMEOUT).count()) >= REPLAYED_MESSAGES);
@@ -188,7 +191,7 @@ final class ShortLivedApplications {
 
     private void awaitAll(String name, SoakClients.Step poll) {
         await("the messages of " + name)
-                .atMost(Duration.ofMinutes(2))
+                .atMost(TIMEOUT)
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
