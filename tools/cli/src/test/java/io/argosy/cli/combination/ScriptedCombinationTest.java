@@ -119,6 +119,14 @@ class ScriptedCombinationTest extends CombinationTestBase {
                         + " send with Argosy, log in with a new key, restart a replica and make it lead, compact");
     }
 
+    @LongRun
+    @Test
+    void importedMessagesAreReadBackFromOffloadedFiles() throws Exception {
+        runner.verifyScript(
+                Layout.ONE_BROKER_GROUP,
+                "import from RocketMQ, send singly with remoting, offload the log, evict offloaded files");
+    }
+
     @Test
     void importedMessagesKeepTheirOffsetsAndTimesThroughAMoveToHistory() throws Exception {
         runner.verifyScript(
