@@ -81,6 +81,7 @@ final class KafkaRecordExportTest extends ClusterPerClass {
                 List.of(
                         row("ordered", "v", header("z", "1"), header("a", "2"), header("m", "3"), header("b", "4")),
                         row("k", null),
+                        row("k", null, header("kafka.null", "true")),
                         row("k", "null"),
                         row("k", ""),
                         row(null, null),

@@ -49,7 +49,9 @@ public record KafkaFields(Optional<ByteString> key, List<Header> headers, boolea
                 ? exact.headers().size() > HEADERS_MAX
                 : bornHost.equals(KafkaAttributes.BORN_HOST)
                         && properties.containsKey(KafkaAttributes.TRUNCATED_PROPERTY);
+        // The mark of a null value is no header, although a header can have the same name and value.
         List<Header> expressed = properties.entrySet().stream()
+                .filter(each -> !each.getKey().equals(MessageAttributeRules.NULL_PROPERTY))
                 .limit(exact.headers().size())
                 .map(each -> new Header(
                         ByteString.copyFromUtf8(each.getKey()), Optional.of(ByteString.copyFromUtf8(each.getValue()))))
