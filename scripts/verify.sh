@@ -175,7 +175,7 @@ failed=''
 has_passed() {
   [ ! -e "$logs/$1.passed" ] || return 0
   print_status "errors of the stage $1, from $logs/$1.log"
-  grep -E '^\[(ERROR|WARNING)\] +[^ ]|^Unable to parse' "$logs/$1.log" | grep -v '^.WARNING. Tests run' | sed -n 1,60p | cut -c 1-300 ||
+  grep -aE '^\[(ERROR|WARNING)\] +[^ ]|^Unable to parse' "$logs/$1.log" | grep -av '^.WARNING. Tests run' | sed -n 1,60p | cut -c 1-300 ||
     tail -n 20 "$logs/$1.log"
   return 1
 }
