@@ -35,14 +35,21 @@ public final class SharedProcessCluster implements AutoCloseable {
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Path directory;
+    private final Duration electionMin;
     private final PortBlockReservation ports;
     private final int port;
     private final BackgroundProgram nameServer;
     private final Map<String, List<BackgroundProgram>> processes = new HashMap<>();
 
+    SharedProcessCluster(Path directory, int groups, String... settings) throws IOException {
+        this(directory, groups, Duration.ofSeconds(3), settings);
+    }
+
     /** Writes each machine's file with the given top-level settings, and starts the name server. */
-    public SharedProcessCluster(Path directory, int groups, String... settings) throws IOException {
+    public SharedProcessCluster(Path directory, int groups, Duration electionMin, String... settings)
+            throws IOException {
         this.directory = directory;
+        this.electionMin = electionMin;
         brokerGroups = IntStream.rangeClosed(1, groups)
                 .mapToObj(number -> "g" + number)
                 .toList();
@@ -71,8 +78,8 @@ public final class SharedProcessCluster implements AutoCloseable {
                 "secretFile: " + secret,
                 "namesrv: 127.0.0.1:" + (port + 1),
                 "bootstrap.at: " + Files.getLastModifiedTime(secret).toInstant(),
-                "raft.electionMin: 3s",
-                "raft.electionMax: 6s"));
+                "raft.electionMin: " + electionMin.toSeconds() + "s",
+                "raft.electionMax: " + 2 * electionMin.toSeconds() + "s"));
         Stream.of("client", "peer", "admin", "ops").forEach(name -> lines.add(name + ".host: " + machine));
         lines.add("groups:");
         for (String group : brokerGroups) {

@@ -26,6 +26,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongConsumer;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -45,6 +47,9 @@ class MixedSoakIT {
     /** Exceeds the retention and the backup window, after which the stored data stops growing. */
     private static final int WARM_UP_MINUTES = 5;
 
+    /** Exceeds the pause of a heap sample, which takes seconds on a saturated machine. */
+    private static final Duration ELECTION_MIN = Duration.ofSeconds(10);
+
     private static final int CONCURRENT_APPLICATIONS = 4;
     private static final int SAMPLES = 30;
     private static final String KAFKA_TOPIC = "kafka";
@@ -57,6 +62,10 @@ class MixedSoakIT {
     private final Path results = Path.of(System.getProperty("argosy.work"), "mixed-soak");
     private final Map<String, List<Map<Resource, Double>>> samplesByMachine = new LinkedHashMap<>();
     private final AtomicInteger applicationCount = new AtomicInteger();
+
+    /** A sample pauses a broker, and commands do not retry as clients do. Each command holds the read lock. */
+    private final ReadWriteLock samplingLock = new ReentrantReadWriteLock(/* fair= */ true);
+
     private volatile boolean isEnding;
 
     @Test
@@ -68,6 +77,7 @@ class MixedSoakIT {
         try (var cluster = new SharedProcessCluster(
                 directory,
                 3,
+                ELECTION_MIN,
                 "raft.maxBytes: 128MiB",
                 "topic.retention: 3m",
                 "backup.url: file:" + backup,
@@ -92,8 +102,8 @@ class MixedSoakIT {
                 try (ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_APPLICATIONS)) {
                     List<Future<?>> lanes = new ArrayList<>();
                     for (int i = 0; i < CONCURRENT_APPLICATIONS; i++) {
-                        lanes.add(threads.submit(
-                                () -> runApplications(new ShortLivedApplications(cluster.cli, kafka, KAFKA_TOPIC))));
+                        lanes.add(threads.submit(() -> runApplications(
+                                new ShortLivedApplications(cluster.cli, samplingLock.readLock(), kafka, KAFKA_TOPIC))));
                     }
                     try {
                         takeSamples(cluster, clients, () -> lanes.stream().anyMatch(Future::isDone));
@@ -180,20 +190,29 @@ class MixedSoakIT {
             if (PollingWaiter.waitUntil(Duration.ofNanos(dueNanos - System.nanoTime()), hasFailed)) {
                 return;
             }
-            long messageCount = clients.trackers().stream()
-                    .flatMap(tracker -> tracker.completedMessageCounts().values().stream())
-                    .mapToLong(Long::longValue)
-                    .sum();
-            for (var machine : machines.entrySet()) {
-                var usage = machine.getValue()
-                        .sample(messageCount, results.resolve("heap-" + machine.getKey() + "-" + sample + ".txt"));
-                System.out.println(machine.getKey() + " after " + applicationCount + " applications: " + usage);
-                // The first sample has the CPU time of the warm-up.
-                if (sample > 0) {
-                    samplesByMachine
-                            .computeIfAbsent(machine.getKey(), _ -> new ArrayList<>())
-                            .add(usage);
-                }
+            samplingLock.writeLock().lock();
+            try {
+                takeSample(sample, machines, clients);
+            } finally {
+                samplingLock.writeLock().unlock();
+            }
+        }
+    }
+
+    private void takeSample(int sample, Map<String, MachineUsage> machines, SoakClients clients) throws Exception {
+        long messageCount = clients.trackers().stream()
+                .flatMap(tracker -> tracker.completedMessageCounts().values().stream())
+                .mapToLong(Long::longValue)
+                .sum();
+        for (var machine : machines.entrySet()) {
+            var usage = machine.getValue()
+                    .sample(messageCount, results.resolve("heap-" + machine.getKey() + "-" + sample + ".txt"));
+            System.out.println(machine.getKey() + " after " + applicationCount + " applications: " + usage);
+            // The first sample has the CPU time of the warm-up.
+            if (sample > 0) {
+                samplesByMachine
+                        .computeIfAbsent(machine.getKey(), _ -> new ArrayList<>())
+                        .add(usage);
             }
         }
     }

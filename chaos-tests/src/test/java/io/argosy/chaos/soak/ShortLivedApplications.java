@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -47,12 +48,15 @@ final class ShortLivedApplications {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final ProcessCluster cluster;
+    private final Lock commandLock;
     private final KafkaSoakClients kafka;
     private final String replayedTopic;
     private final Set<String> received = ConcurrentHashMap.newKeySet();
 
-    ShortLivedApplications(ProcessCluster cluster, KafkaSoakClients kafka, String replayedTopic) {
+    /** @param commandLock is held during each command */
+    ShortLivedApplications(ProcessCluster cluster, Lock commandLock, KafkaSoakClients kafka, String replayedTopic) {
         this.cluster = cluster;
+        this.commandLock = commandLock;
         this.kafka = kafka;
         this.replayedTopic = replayedTopic;
     }
@@ -61,8 +65,8 @@ final class ShortLivedApplications {
     void run(int number) throws Exception {
         String name = "app-" + number;
         received.clear();
-        cluster.runCli("topic", "create", name, "--queues=3", "--groups=" + (1 + number % 3));
-        cluster.runCli("group", "create", name, "--from=earliest", "--attempts=2", "--delays=1s");
+        runCommand("topic", "create", name, "--queues=3", "--groups=" + (1 + number % 3));
+        runCommand("group", "create", name, "--from=earliest", "--attempts=2", "--delays=1s");
         switch (Kind.values()[number % Kind.values().length]) {
             case KAFKA_CLASSIC -> {
                 sendWithKafka(name);
@@ -84,8 +88,17 @@ final class ShortLivedApplications {
         // The brokers need a moment to notice that the consumers have left.
         await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IllegalStateException.class)
-                .untilAsserted(() -> cluster.runCli("group", "delete", name, "--permanent", "--yes"));
-        cluster.runCli("topic", "delete", name, "--permanent", "--yes");
+                .untilAsserted(() -> runCommand("group", "delete", name, "--permanent", "--yes"));
+        runCommand("topic", "delete", name, "--permanent", "--yes");
+    }
+
+    private void runCommand(String... arguments) {
+        commandLock.lock();
+        try {
+            cluster.runCli(arguments);
+        } finally {
+            commandLock.unlock();
+        }
     }
 
     private void sendWithKafka(String topic) throws Exception {
