@@ -110,9 +110,8 @@ final class ShareGroupsTest extends GrowingCluster {
                 refreshed.send(new ProducerRecord<>("jobs", 3, null, "added")).get();
             }
 
-            assertThat(poll(consumer, 7))
+            assertThat(pollAndCommit(consumer, 7))
                     .containsExactlyInAnyOrder("0 new", "1 new", "2 new", "3 added", "0 first", "1 first", "2 first");
-            assertThat(consumer.commitSync().values()).allMatch(Optional::isEmpty);
             assertThat(runForJson("group describe jobs").get("lag").asLong()).isZero();
             assertThat(run("client list --group jobs").out()).contains("kafka-share");
         }
@@ -855,6 +854,16 @@ final class ShareGroupsTest extends GrowingCluster {
                     .flatMap(found -> found.members().stream())
                     .anyMatch(member -> member.assignment().topicPartitions().size() == partitions);
         });
+    }
+
+    /** Commits after each poll, because {@code commitSync} does not wait for the acknowledgements that a later poll has queued. */
+    private static List<String> pollAndCommit(KafkaShareConsumer<String, String> consumer, int count) {
+        List<String> records = new ArrayList<>();
+        while (records.size() < count) {
+            records.addAll(poll(consumer, 1));
+            assertThat(consumer.commitSync().values()).isNotEmpty().allMatch(Optional::isEmpty);
+        }
+        return records;
     }
 
     private static List<ConsumerRecord<String, String>> pollRecords(
