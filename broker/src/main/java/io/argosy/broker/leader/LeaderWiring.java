@@ -707,11 +707,6 @@ public final class LeaderWiring {
         return importer;
     }
 
-    /** Returns a reader with empty caches of its own. */
-    public QueueReader newQueueReader() {
-        return new QueueReader(dependencies.log, state().topics(), state().queues());
-    }
-
     /** Returns the gate that every send passes. */
     public TopicSpaceGate gate() {
         return gate;

@@ -4,14 +4,12 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.leader.deadletter.RemotingDeadLetterWriter;
+import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.leader.publish.MessageImporter;
 import io.argosy.broker.leader.publish.MessageImporter.Copy;
 import io.argosy.broker.protocol.remoting.ImportedMessageCodec;
 import io.argosy.broker.state.command.TopicSettings;
-import io.argosy.broker.state.queue.QueueIndex;
-import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
@@ -227,18 +225,11 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
         if (topic == null || call.rejectIfInvalid(ImportHandler.queueProblem(topic, queueId))) {
             return;
         }
-        QueueIndex queues = dependencies.state().queues();
+        QueueMessageSource queues = dependencies.consumeService().inspector().queueMessages();
         long offset = Math.max(request.getOffset(), queues.minOffset(topicId, queueId));
-        int count = (int) Math.min(Integer.toUnsignedLong(request.getCountMax()), MESSAGES_MAX);
-        QueueReader reader = dependencies.leader().newQueueReader();
+        int count = Math.clamp(Integer.toUnsignedLong(request.getCountMax()), 1, MESSAGES_MAX);
         call.after(
-                DownloadRetry.of(
-                        () -> reader.read(
-                                topicId,
-                                queueId,
-                                queues.locate(topicId, queueId, offset, Math.max(1, count)),
-                                READ_BYTES_MAX),
-                        call.executor()),
+                queues.readWithDownloads(topicId, queueId, offset, count, READ_BYTES_MAX, call.executor()),
                 messages -> call.respond(encode(codecOf(topic, queueId), offset, messages)));
     }
 

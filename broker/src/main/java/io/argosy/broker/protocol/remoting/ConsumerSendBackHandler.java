@@ -63,15 +63,18 @@ record ConsumerSendBackHandler(
         String named = MessageQueuePosition.decode(position).inRetryTopic()
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.stringFieldOr("originTopic", "");
-        Supplier<Optional<OffsetMessageIds.Location>> lookup = () -> offsetMessageIds.locate(request, position, named);
-        Runnable readAndRetry = () -> readAndRetry(
-                request, group, position, lookup.get().orElseThrow(ConsumerSendBackHandler::notFoundError));
-        if (lookup.get().isPresent()) {
-            readAndRetry.run();
-        } else {
-            // A follower forwards sends and pulls, so it can deliver a message before it has applied its topic.
-            var _ = topicSynchronizer.get().thenRun(() -> request.runLater(readAndRetry));
+        Optional<OffsetMessageIds.Location> location = offsetMessageIds.locate(request, position, named);
+        if (location.isPresent()) {
+            readAndRetry(request, group, position, location.get());
+            return;
         }
+        // A follower forwards sends and pulls, so it can deliver a message before it has applied its topic.
+        Runnable secondAttempt = () -> readAndRetry(
+                request,
+                group,
+                position,
+                offsetMessageIds.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notFoundError));
+        var _ = topicSynchronizer.get().thenRun(() -> request.runLater(secondAttempt));
     }
 
     private void readAndRetry(
