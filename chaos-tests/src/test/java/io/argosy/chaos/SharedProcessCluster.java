@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -30,26 +31,21 @@ public final class SharedProcessCluster implements AutoCloseable {
 
     public static final List<String> MACHINES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
 
+    private static final List<String> DEFAULT_SETTINGS = List.of("raft.electionMin: 3s", "raft.electionMax: 6s");
+
     public final List<String> brokerGroups;
     public final ProcessCluster cli;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Path directory;
-    private final Duration electionMin;
     private final PortBlockReservation ports;
     private final int port;
     private final BackgroundProgram nameServer;
     private final Map<String, List<BackgroundProgram>> processes = new HashMap<>();
 
-    SharedProcessCluster(Path directory, int groups, String... settings) throws IOException {
-        this(directory, groups, Duration.ofSeconds(3), settings);
-    }
-
-    /** Writes each machine's file with the given top-level settings, and starts the name server. */
-    public SharedProcessCluster(Path directory, int groups, Duration electionMin, String... settings)
-            throws IOException {
+    /** Writes each machine's file with the given top-level settings, which override the defaults, and starts the name server. */
+    public SharedProcessCluster(Path directory, int groups, String... settings) throws IOException {
         this.directory = directory;
-        this.electionMin = electionMin;
         brokerGroups = IntStream.rangeClosed(1, groups)
                 .mapToObj(number -> "g" + number)
                 .toList();
@@ -72,14 +68,15 @@ public final class SharedProcessCluster implements AutoCloseable {
     }
 
     private void writeFile(String machine, Path secret, List<String> settings) throws IOException {
-        List<String> lines = new ArrayList<>(settings);
+        Map<String, String> linesByKey = new LinkedHashMap<>();
+        Stream.concat(DEFAULT_SETTINGS.stream(), settings.stream())
+                .forEach(line -> linesByKey.put(line.substring(0, line.indexOf(':')), line));
+        List<String> lines = new ArrayList<>(linesByKey.values());
         lines.addAll(List.of(
                 "self: " + machine,
                 "secretFile: " + secret,
                 "namesrv: 127.0.0.1:" + (port + 1),
-                "bootstrap.at: " + Files.getLastModifiedTime(secret).toInstant(),
-                "raft.electionMin: " + electionMin.toSeconds() + "s",
-                "raft.electionMax: " + 2 * electionMin.toSeconds() + "s"));
+                "bootstrap.at: " + Files.getLastModifiedTime(secret).toInstant()));
         Stream.of("client", "peer", "admin", "ops").forEach(name -> lines.add(name + ".host: " + machine));
         lines.add("groups:");
         for (String group : brokerGroups) {

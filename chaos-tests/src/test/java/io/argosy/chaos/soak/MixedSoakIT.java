@@ -47,9 +47,6 @@ class MixedSoakIT {
     /** Exceeds the retention and the backup window, after which the stored data stops growing. */
     private static final int WARM_UP_MINUTES = 5;
 
-    /** Exceeds the pause of a heap sample, which takes seconds on a saturated machine. */
-    private static final Duration ELECTION_MIN = Duration.ofSeconds(10);
-
     private static final int CONCURRENT_APPLICATIONS = 4;
     private static final int SAMPLES = 30;
     private static final String KAFKA_TOPIC = "kafka";
@@ -77,7 +74,9 @@ class MixedSoakIT {
         try (var cluster = new SharedProcessCluster(
                 directory,
                 3,
-                ELECTION_MIN,
+                // Exceeds the pause of a heap sample, which takes seconds on a saturated machine.
+                "raft.electionMin: 10s",
+                "raft.electionMax: 20s",
                 "raft.maxBytes: 128MiB",
                 "topic.retention: 3m",
                 "backup.url: file:" + backup,
