@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -55,13 +56,28 @@ class UsersIT {
         certificates = TestCluster.workPath("users-certificates");
         oldCluster = TestCluster.start(
                 "users", Map.of("CHAOS_RELEASE", Release.LEVEL_7.unpack().toString()));
-        cluster = oldCluster.withEnvironment(Map.of(
-                "ARGOSY_CLIENT_TLS_CERTIFICATE",
-                certificates.resolve("server-127.0.0.1.pem").toString(),
-                "ARGOSY_CLIENT_TLS_KEY",
-                certificates.resolve("server-127.0.0.1.key").toString()));
-        cluster.runCli("tls", "init", "--hosts", "127.0.0.1", "--out", certificates.toString());
+        cluster = oldCluster.withEnvironment(tlsEnvironment());
+        cluster.runCli("tls", "init", "--hosts", "localhost", "--out", certificates.toString());
         cluster.restartNameServers();
+    }
+
+    private Map<String, String> tlsEnvironment() {
+        return Map.of(
+                "ARGOSY_CLIENT_TLS_CERTIFICATE",
+                certificates.resolve("server-localhost.pem").toString(),
+                "ARGOSY_CLIENT_TLS_KEY",
+                certificates.resolve("server-localhost.key").toString());
+    }
+
+    private void restartWithCurrentRelease(int replica) {
+        Map<String, String> environment = new HashMap<>(tlsEnvironment());
+        environment.put("ARGOSY_ADVERTISED_CLIENT_ADDRESS", withHostName(cluster.replicaAddress(replica)));
+        cluster.withEnvironment(environment).restart(replica);
+    }
+
+    /** Node.js rejects an IP address as the server name of a TLS connection. */
+    private static String withHostName(String address) {
+        return address.replace("127.0.0.1", "localhost");
     }
 
     @AfterEach
@@ -108,16 +124,19 @@ class UsersIT {
             await().atMost(TIMEOUT).until(() -> sentBodies.size() >= until);
         }
 
-        /** Waits for the in-flight send, because this client does not handle interrupts well. */
-        void finish() {
+        /**
+         * Waits for the in-flight send, because this client does not handle interrupts well. An open producer would go on
+         * to query routes with its credentials.
+         */
+        void finish() throws IOException {
             running = false;
             await().atMost(TIMEOUT).until(() -> !thread.isAlive());
+            producer.close();
         }
 
         @Override
         public void close() throws IOException {
             finish();
-            producer.close();
         }
     }
 
@@ -194,7 +213,7 @@ class UsersIT {
             shop.awaitSends(20);
             for (int replica = 1; replica <= 3; replica++) {
                 int upgraded = replica;
-                cluster.restart(upgraded);
+                restartWithCurrentRelease(upgraded);
                 await().atMost(TIMEOUT).until(() -> cluster.isReady(upgraded));
                 shop.awaitSends(10);
             }
@@ -228,7 +247,8 @@ class UsersIT {
                 shop.finish();
                 sent.addAll(shop.sentBodies);
                 node.stop();
-                node.start("new.log", "consume.js", "push", oldCluster.endpoints(), "orders", "billing", "*");
+                node.start(
+                        "new.log", "consume.js", "push", withHostName(cluster.endpoints()), "orders", "billing", "*");
                 cluster.runCli("acl", "missing", "--forget");
                 signing.awaitSends(20);
                 await().atMost(TIMEOUT).until(() -> !node.lines("new.log").isEmpty());
@@ -241,7 +261,7 @@ class UsersIT {
                 int leader = cluster.leader().orElseThrow();
                 cluster.kill(leader);
                 signing.awaitSends(20);
-                cluster.restart(leader);
+                restartWithCurrentRelease(leader);
                 signing.finish();
                 sent.addAll(signing.sentBodies);
 

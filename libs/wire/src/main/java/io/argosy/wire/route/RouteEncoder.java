@@ -446,10 +446,10 @@ public final class RouteEncoder {
         AddressScheme scheme = scheme(replicas, caller);
         boolean findsNamesOnce = caller.has(ClientBehavior.RESOLVES_NAMES_ONCE)
                 && (replicas.size() > 1 || scheme == AddressScheme.IPv4)
-                && replicas.stream().noneMatch(replica -> isIpv4(resolveLocalhost(replica.clientHost())));
+                && replicas.stream().noneMatch(replica -> isIpv4(hostFor(caller, replica)));
         Endpoints.Builder endpoints = Endpoints.newBuilder().setScheme(scheme);
         for (Replica replica : findsNamesOnce ? padAddressesToForceDnsRefresh(replicas) : replicas) {
-            String host = resolveLocalhost(replica.clientHost());
+            String host = hostFor(caller, replica);
             endpoints.addAddresses(Address.newBuilder()
                     .setHost(caller.has(ClientBehavior.NEEDS_IPV6_BRACKETS) && isIpv6(host) ? "[" + host + "]" : host)
                     .setPort(replica.clientPort()));
@@ -494,18 +494,18 @@ public final class RouteEncoder {
         if (replicas.stream().anyMatch(replica -> isIpv6(replica.clientHost()))) {
             return AddressScheme.IPv6;
         }
-        String first = resolveLocalhost(replicas.get(0).clientHost());
+        String first = hostFor(caller, replicas.getFirst());
         boolean name = !isIpv4(first) && !(caller.has(ClientBehavior.RESOLVES_NAMES_ONCE) && first.indexOf('_') >= 0);
         return replicas.size() == 1 && name ? AddressScheme.DOMAIN_NAME : AddressScheme.IPv4;
     }
 
     private static boolean acceptsOneList(KnownClient caller, List<Replica> replicas) {
         return !caller.has(ClientBehavior.USES_ONE_ADDRESS)
-                && (!caller.has(ClientBehavior.USES_ONE_HOST_NAME) || areIpAddressesOfSameFamily(replicas));
+                && (!caller.has(ClientBehavior.USES_ONE_HOST_NAME) || areIpAddressesOfSameFamily(replicas, caller));
     }
 
-    private static boolean areIpAddressesOfSameFamily(List<Replica> replicas) {
-        return replicas.stream().allMatch(replica -> isIpv4(resolveLocalhost(replica.clientHost())))
+    private static boolean areIpAddressesOfSameFamily(List<Replica> replicas, KnownClient caller) {
+        return replicas.stream().allMatch(replica -> isIpv4(hostFor(caller, replica)))
                 || replicas.stream().allMatch(replica -> isIpv6(replica.clientHost()));
     }
 
@@ -517,7 +517,8 @@ public final class RouteEncoder {
         return host.indexOf(':') >= 0;
     }
 
-    private static String resolveLocalhost(String host) {
-        return host.equals("localhost") ? "127.0.0.1" : host;
+    private static String hostFor(KnownClient caller, Replica replica) {
+        String host = replica.clientHost();
+        return host.equals("localhost") && !caller.has(ClientBehavior.NEEDS_LOCALHOST_BY_NAME) ? "127.0.0.1" : host;
     }
 }

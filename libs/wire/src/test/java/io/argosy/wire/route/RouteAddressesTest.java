@@ -204,7 +204,15 @@ final class RouteAddressesTest {
     @EnumSource(KnownClient.class)
     void everyClientTypeSeesASingleReplicaGroupAsOneBroker(KnownClient caller) {
         assertThat(grpcTargets(brokers(List.of("a.test"), caller))).containsExactly("dns:a.test:80");
-        assertThat(brokers(List.of("localhost"), caller).get(0).getEndpoints().getScheme())
-                .isEqualTo(AddressScheme.IPv4);
+    }
+
+    @ParameterizedTest
+    @EnumSource(KnownClient.class)
+    void localhostStaysANameOnlyForClientsThatVerifyIt(KnownClient caller) {
+        var endpoints = brokers(List.of("localhost"), caller).getFirst().getEndpoints();
+
+        boolean verifies = caller == KnownClient.PYTHON_OR_NODE_JS_WITH_TLS;
+        assertThat(endpoints.getScheme()).isEqualTo(verifies ? AddressScheme.DOMAIN_NAME : AddressScheme.IPv4);
+        assertThat(endpoints.getAddresses(0).getHost()).endsWith(verifies ? "localhost" : "127.0.0.1");
     }
 }
