@@ -88,6 +88,13 @@ chosen_collector() {
   done
 }
 
+has_initial_heap_option() {
+  case "${ARGOSY_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}" in
+    *-Xms*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
 shenandoah_flags() {
   # The control thread would wake every millisecond. Most garbage is whole regions of messages, which need no evacuation.
   echo "-XX:+UseShenandoahGC -XX:+UnlockExperimentalVMOptions -XX:ShenandoahControlIntervalMin=10 -XX:ShenandoahImmediateThreshold=70"
@@ -131,8 +138,11 @@ jvm_flags() {
       case $(chosen_collector) in
         # Long pauses cause elections (docs/adr/0065). Shenandoah needs a large enough heap, and Oracle's JDK lacks it.
         '') if [ "$memory_mib" -ge 900 ] && has_shenandoah; then shenandoah_flags; else echo "-XX:+UseG1GC -XX:MaxGCPauseMillis=30"; fi ;;
-        # The cache of recent log entries must fit into a survivor space, or it fills the old generation.
-        *Serial*) echo "-Xmn$((heap * 5 / 24))m -XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3" ;;
+        *Serial*)
+          # The cache of recent log entries must fit into a survivor space, or it fills the old generation.
+          echo "-XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3"
+          # Another initial heap could leave no old generation for the objects of the class archive, and the JVM would exit.
+          has_initial_heap_option || echo "-Xmn$((heap * 5 / 24))m" ;;
       esac
       # Every message passes through the heap.
       huge_pages_flag

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The flags of the start script that depend on the Java version or yield to the operator. */
 final class JvmFlagsTest {
@@ -38,6 +41,28 @@ final class JvmFlagsTest {
 
         assertThat(shell.waitFor()).as(output).isZero();
         assertThat(output).containsPattern("Using (" + collector + ")");
+    }
+
+    /** The JVM does not start if the objects of the class archive do not fit into the old generation. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-Xmx256m", "-Xms64m", "-Xms162m -Xmx256m"})
+    void serialCollectorStartsWithAnOldGeneration(String heapOptions) throws Exception {
+        String script = ". ../../scripts/jvm.sh; find_java; ARGOSY_JAVA_OPTS=$1;"
+                + " \"$java\" $(jvm_flags broker) $1 -XX:+PrintFlagsFinal -version";
+        Process shell = new ProcessBuilder("sh", "-c", script, "sh", "-XX:+UseSerialGC " + heapOptions)
+                .redirectErrorStream(true)
+                .start();
+        String flags = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertThat(shell.waitFor()).as(flags).isZero();
+        assertThat(valueOf("InitialHeapSize", flags) - valueOf("NewSize", flags))
+                .isGreaterThan(32 << 20);
+    }
+
+    private static long valueOf(String flag, String finalFlags) {
+        Matcher value = Pattern.compile(" " + flag + " += (\\d+)").matcher(finalFlags);
+        assertThat(value.find()).as(flag).isTrue();
+        return Long.parseLong(value.group(1));
     }
 
     @ParameterizedTest
