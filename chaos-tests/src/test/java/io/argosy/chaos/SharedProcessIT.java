@@ -89,7 +89,7 @@ class SharedProcessIT {
                     // The flood must exceed the replica's storage, so that it runs against retention and flow control.
                     patiently()
                             .untilAtomic(
-                                    flood.acknowledgedBytes,
+                                    flood.storedBytes,
                                     bytes -> assertThat(bytes).isGreaterThan(192 << 20));
                     patiently()
                             .untilAsserted(() -> assertThat(cluster.cli
@@ -97,7 +97,7 @@ class SharedProcessIT {
                                             .output())
                                     .contains("kept"));
                     load.awaitProgress();
-                    assertThat(filling.acknowledgedBytes.get()).isLessThan(128 << 20);
+                    assertThat(filling.storedBytes.get()).isLessThan(128 << 20);
                 }
                 load.assertEachWasStoredOnce();
             }
@@ -193,7 +193,8 @@ class SharedProcessIT {
     /** Sends large records from several producers, as fast as they are accepted. */
     private static final class Flood implements AutoCloseable {
 
-        final AtomicLong acknowledgedBytes = new AtomicLong();
+        /** Follows the offsets, because many sends of an overloaded producer time out although they are stored. */
+        final AtomicLong storedBytes = new AtomicLong();
 
         private final AtomicBoolean stopped = new AtomicBoolean();
         private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -208,10 +209,11 @@ class SharedProcessIT {
             KafkaProducer<String, String> producer = newProducer(servers, Duration.ofSeconds(10));
             try {
                 while (!stopped.get()) {
-                    var _ = producer.send(
-                            new ProducerRecord<>(topic, LARGE_VALUE),
-                            (stored, failure) ->
-                                    acknowledgedBytes.addAndGet(failure == null ? LARGE_VALUE.length() : 0));
+                    var _ = producer.send(new ProducerRecord<>(topic, LARGE_VALUE), (stored, failure) -> {
+                        if (failure == null) {
+                            storedBytes.accumulateAndGet((stored.offset() + 1) * LARGE_VALUE.length(), Math::max);
+                        }
+                    });
                 }
             } finally {
                 producer.close(Duration.ZERO);
