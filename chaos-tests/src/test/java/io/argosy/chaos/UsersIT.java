@@ -125,8 +125,8 @@ class UsersIT {
         }
 
         /**
-         * Waits for the in-flight send, because this client does not handle interrupts well. An open producer would go on
-         * to query routes with its credentials.
+         * Waits for the in-flight send, because this client does not handle interrupts well. An open producer would
+         * continue to query routes with its credentials.
          */
         void finish() throws IOException {
             running = false;

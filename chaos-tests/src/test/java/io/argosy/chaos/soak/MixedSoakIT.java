@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -220,8 +221,8 @@ class MixedSoakIT {
         List<String> growing = new ArrayList<>();
         samplesByMachine.forEach((machine, samples) -> {
             for (Resource resource : Resource.values()) {
-                double first = median(samples.subList(0, SAMPLES / 3), resource);
-                double last = median(samples.subList(SAMPLES - SAMPLES / 3, SAMPLES), resource);
+                double first = typicalValue(samples.subList(0, SAMPLES / 3), resource);
+                double last = typicalValue(samples.subList(SAMPLES - SAMPLES / 3, SAMPLES), resource);
                 String comparison =
                         String.format(Locale.ROOT, "%s, %s: from %.1f to %.1f", machine, resource, first, last);
                 System.out.println(comparison);
@@ -233,11 +234,15 @@ class MixedSoakIT {
         return growing;
     }
 
-    private static double median(List<Map<Resource, Double>> samples, Resource resource) {
+    /** CPU time is averaged, because short intervals alternate between high and low values, between which a median jumps. */
+    private static double typicalValue(List<Map<Resource, Double>> samples, Resource resource) {
         double[] values = samples.stream()
                 .mapToDouble(sample -> requireNonNull(sample.get(resource)))
                 .sorted()
                 .toArray();
+        if (resource == Resource.CPU_MICROS_PER_MESSAGE) {
+            return Arrays.stream(values).average().orElseThrow();
+        }
         return values[values.length / 2];
     }
 }
