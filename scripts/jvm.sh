@@ -88,11 +88,20 @@ chosen_collector() {
   done
 }
 
-has_initial_heap_option() {
-  case "${ARGOSY_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}" in
-    *-Xms*) return 0 ;;
+# initial_heap_below MIB: succeeds if the operator's last -Xms option is smaller.
+initial_heap_below() {
+  size=''
+  for jvm_option in ${ARGOSY_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}; do
+    case $jvm_option in -Xms*) size=${jvm_option#-Xms} ;; esac
+  done
+  case $size in
+    *[Gg]) limit=$(($1 / 1024 + 1)) ;;
+    *[Mm]) limit=$1 ;;
+    *[Kk]) limit=$(($1 * 1024)) ;;
+    *[0-9]) limit=$(($1 * 1048576)) ;;
     *) return 1 ;;
   esac
+  [ "${size%[GgMmKk]}" -lt "$limit" ]
 }
 
 shenandoah_flags() {
@@ -141,8 +150,9 @@ jvm_flags() {
         *Serial*)
           # The cache of recent log entries must fit into a survivor space, or it fills the old generation.
           echo "-XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3"
-          # Another initial heap could leave no old generation for the objects of the class archive, and the JVM would exit.
-          has_initial_heap_option || echo "-Xmn$((heap * 5 / 24))m" ;;
+          # The JVM exits if the old generation has no room for the objects of the class archive.
+          young=$((heap * 5 / 24))
+          initial_heap_below $((young + 40)) || echo "-Xmn${young}m" ;;
       esac
       # Every message passes through the heap.
       huge_pages_flag

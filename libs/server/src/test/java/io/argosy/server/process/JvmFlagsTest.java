@@ -18,11 +18,7 @@ final class JvmFlagsTest {
     @ParameterizedTest
     @CsvSource({"256, 128", "512, 256", "1536, 768", "65536, 768"})
     void nameServerHeapIsAtMostHalfOfTheMemory(int memoryMib, int heapMib) throws Exception {
-        String script = ". ../../scripts/jvm.sh; find_java; find_memory() { memory_mib=%s; }; jvm_flags namesrv";
-        Process shell = new ProcessBuilder("sh", "-c", script.formatted(memoryMib)).start();
-
-        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                .contains("-Xmx" + heapMib + "m");
+        assertThat(run(withMemory(memoryMib) + "jvm_flags namesrv")).contains("-Xmx" + heapMib + "m");
     }
 
     @ParameterizedTest
@@ -32,47 +28,33 @@ final class JvmFlagsTest {
         "-XX:-UseSerialGC -XX:+UseG1GC, G1"
     })
     void brokerUsesALowPauseCollectorUnlessTheOperatorSelectsOne(String options, String collector) throws Exception {
-        String script =
-                ". ../../scripts/jvm.sh; find_java; ARGOSY_JAVA_OPTS=$1; \"$java\" $(jvm_flags broker) $1 -Xlog:gc -version";
-        Process shell = new ProcessBuilder("sh", "-c", script, "sh", options)
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-
-        assertThat(shell.waitFor()).as(output).isZero();
-        assertThat(output).containsPattern("Using (" + collector + ")");
+        assertThat(startBrokerJvm(options + " -Xlog:gc")).containsPattern("Using (" + collector + ")");
     }
 
     /** The JVM does not start if the objects of the class archive do not fit into the old generation. */
     @ParameterizedTest
-    @ValueSource(strings = {"", "-Xmx256m", "-Xms64m", "-Xms162m -Xmx256m"})
+    @ValueSource(
+            strings = {"", "-Xmx256m", "-Xms64m", "-Xms162m -Xmx256m", "-Xms200m", "-Xms512m -Xms65536k", "-Xms67108864"
+            })
     void serialCollectorStartsWithAnOldGeneration(String heapOptions) throws Exception {
-        String script = ". ../../scripts/jvm.sh; find_java; ARGOSY_JAVA_OPTS=$1;"
-                + " \"$java\" $(jvm_flags broker) $1 -XX:+PrintFlagsFinal -version";
-        Process shell = new ProcessBuilder("sh", "-c", script, "sh", "-XX:+UseSerialGC " + heapOptions)
-                .redirectErrorStream(true)
-                .start();
-        String flags = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String flags = startBrokerJvm("-XX:+UseSerialGC -XX:+PrintFlagsFinal " + heapOptions);
 
-        assertThat(shell.waitFor()).as(flags).isZero();
         assertThat(valueOf("InitialHeapSize", flags) - valueOf("NewSize", flags))
                 .isGreaterThan(32 << 20);
     }
 
-    private static long valueOf(String flag, String finalFlags) {
-        Matcher value = Pattern.compile(" " + flag + " += (\\d+)").matcher(finalFlags);
-        assertThat(value.find()).as(flag).isTrue();
-        return Long.parseLong(value.group(1));
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-Xms256m -Xmx256m", "-Xms1G -Xmx1G", "-Xms262144k", "-Xms268435456"})
+    void serialCollectorKeepsItsYoungGenerationIfTheInitialHeapHasRoom(String heapOptions) throws Exception {
+        String flags = startBrokerJvm("-XX:+UseSerialGC -XX:+PrintFlagsFinal " + heapOptions);
+
+        assertThat(valueOf("NewSize", flags)).isEqualTo(160 << 20);
     }
 
     @ParameterizedTest
     @CsvSource({"512, G1", "1024, Shenandoah"})
     void collectorDependsOnTheMemory(int memoryMib, String collector) throws Exception {
-        String script =
-                ". ../../scripts/jvm.sh; find_java; find_memory() { memory_mib=%s; }; has_shenandoah() { :; }; jvm_flags broker";
-        Process shell = new ProcessBuilder("sh", "-c", script.formatted(memoryMib)).start();
-
-        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        assertThat(run(withMemory(memoryMib) + "has_shenandoah() { :; }; jvm_flags broker"))
                 .contains("-XX:+Use" + collector + "GC");
     }
 
@@ -82,22 +64,18 @@ final class JvmFlagsTest {
     void classArchiveIsUsedUnlessItIsOutdatedOrExcluded(String change, boolean used, @TempDir Path directory)
             throws Exception {
         String script = """
-                . ../../scripts/jvm.sh; find_java; cd "$1"
+                cd "$1"
                 echo "(build $java_build)" >classes.made-by; touch -t 200101010000 classes.jsa
                 %s; class_archive .
                 """;
-        Process shell = new ProcessBuilder("sh", "-c", script.formatted(change), "sh", directory.toString()).start();
-        String flag = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-        assertThat(shell.waitFor()).isZero();
-        assertThat(flag.contains("classes.jsa")).isEqualTo(used);
+        assertThat(run(script.formatted(change), directory.toString()).contains("classes.jsa"))
+                .isEqualTo(used);
     }
 
     @Test
     void jvmThatIgnoresUnknownOptionsIsNotAssumedToHaveShenandoah() throws Exception {
-        String script = ". ../../scripts/jvm.sh; java=true; has_shenandoah";
-
-        assertThat(new ProcessBuilder("sh", "-c", script).start().waitFor()).isOne();
+        assertThat(run("java=true; has_shenandoah; echo $?")).isEqualToIgnoringNewLines("1");
     }
 
     @ParameterizedTest
@@ -105,16 +83,41 @@ final class JvmFlagsTest {
     void aotAdapterCachingIsDisabledOnlyOnJvmsWithoutACpuCompatibilityCheck(String build, boolean disabled)
             throws Exception {
         for (String command : new String[] {"broker", "produce"}) {
-            String script = ". ../../scripts/jvm.sh; java_build=$1; jvm_flags $2";
-            Process shell = new ProcessBuilder("sh", "-c", script, "sh", build, command)
-                    .redirectErrorStream(true)
-                    .start();
-            String flags = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String flags = run("java_build=$1; jvm_flags " + command, build);
 
-            assertThat(shell.waitFor()).as(flags).isZero();
             assertThat(flags.contains("-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching"))
                     .as(flags)
                     .isEqualTo(disabled);
         }
+    }
+
+    private static String startBrokerJvm(String operatorOptions) throws Exception {
+        return run(
+                withMemory(4096) + "ARGOSY_JAVA_OPTS=$1; \"$java\" $(jvm_flags broker) $1 -version", operatorOptions);
+    }
+
+    private static String withMemory(int memoryMib) {
+        return "find_memory() { memory_mib=" + memoryMib + "; }; ";
+    }
+
+    private static String run(String script) throws Exception {
+        return run(script, "");
+    }
+
+    /** Returns the output of a script that uses the start script's functions. The script must succeed. */
+    private static String run(String script, String argument) throws Exception {
+        Process shell = new ProcessBuilder("sh", "-c", ". ../../scripts/jvm.sh; find_java; " + script, "sh", argument)
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertThat(shell.waitFor()).as(output).isZero();
+        return output;
+    }
+
+    private static long valueOf(String flag, String finalFlags) {
+        Matcher value = Pattern.compile(" " + flag + " += (\\d+)").matcher(finalFlags);
+        assertThat(value.find()).as(flag).isTrue();
+        return Long.parseLong(value.group(1));
     }
 }
