@@ -136,7 +136,9 @@ class UsersIT {
 
         @Override
         public void close() throws IOException {
-            finish();
+            if (running) {
+                finish();
+            }
         }
     }
 

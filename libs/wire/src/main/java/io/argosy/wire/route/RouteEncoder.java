@@ -443,10 +443,11 @@ public final class RouteEncoder {
     }
 
     private static Endpoints encodeEndpoints(List<Replica> replicas, KnownClient caller) {
-        AddressScheme scheme = scheme(replicas, caller);
+        List<String> hosts = hostsFor(caller, replicas);
+        AddressScheme scheme = scheme(hosts, caller);
         boolean findsNamesOnce = caller.has(ClientBehavior.RESOLVES_NAMES_ONCE)
                 && (replicas.size() > 1 || scheme == AddressScheme.IPv4)
-                && replicas.stream().noneMatch(replica -> isIpv4(hostFor(caller, replica)));
+                && hosts.stream().noneMatch(RouteEncoder::isIpv4);
         Endpoints.Builder endpoints = Endpoints.newBuilder().setScheme(scheme);
         for (Replica replica : findsNamesOnce ? padAddressesToForceDnsRefresh(replicas) : replicas) {
             String host = hostFor(caller, replica);
@@ -490,23 +491,23 @@ public final class RouteEncoder {
      * clients, a single host name with an underscore is also declared as IPv4, because their gRPC library rejects it as
      * a host name.
      */
-    private static AddressScheme scheme(List<Replica> replicas, KnownClient caller) {
-        if (replicas.stream().anyMatch(replica -> isIpv6(replica.clientHost()))) {
+    private static AddressScheme scheme(List<String> hosts, KnownClient caller) {
+        if (hosts.stream().anyMatch(RouteEncoder::isIpv6)) {
             return AddressScheme.IPv6;
         }
-        String first = hostFor(caller, replicas.getFirst());
+        String first = hosts.getFirst();
         boolean name = !isIpv4(first) && !(caller.has(ClientBehavior.RESOLVES_NAMES_ONCE) && first.indexOf('_') >= 0);
-        return replicas.size() == 1 && name ? AddressScheme.DOMAIN_NAME : AddressScheme.IPv4;
+        return hosts.size() == 1 && name ? AddressScheme.DOMAIN_NAME : AddressScheme.IPv4;
     }
 
     private static boolean acceptsOneList(KnownClient caller, List<Replica> replicas) {
         return !caller.has(ClientBehavior.USES_ONE_ADDRESS)
-                && (!caller.has(ClientBehavior.USES_ONE_HOST_NAME) || areIpAddressesOfSameFamily(replicas, caller));
+                && (!caller.has(ClientBehavior.USES_ONE_HOST_NAME)
+                        || areIpAddressesOfSameFamily(hostsFor(caller, replicas)));
     }
 
-    private static boolean areIpAddressesOfSameFamily(List<Replica> replicas, KnownClient caller) {
-        return replicas.stream().allMatch(replica -> isIpv4(hostFor(caller, replica)))
-                || replicas.stream().allMatch(replica -> isIpv6(replica.clientHost()));
+    private static boolean areIpAddressesOfSameFamily(List<String> hosts) {
+        return hosts.stream().allMatch(RouteEncoder::isIpv4) || hosts.stream().allMatch(RouteEncoder::isIpv6);
     }
 
     private static boolean isIpv4(String host) {
@@ -515,6 +516,10 @@ public final class RouteEncoder {
 
     private static boolean isIpv6(String host) {
         return host.indexOf(':') >= 0;
+    }
+
+    private static List<String> hostsFor(KnownClient caller, List<Replica> replicas) {
+        return replicas.stream().map(replica -> hostFor(caller, replica)).toList();
     }
 
     private static String hostFor(KnownClient caller, Replica replica) {
