@@ -11,6 +11,7 @@ import io.argosy.broker.leader.topic.TopicPlan.ChangeCopy;
 import io.argosy.broker.leader.topic.TopicPlan.DeleteCopy;
 import io.argosy.broker.leader.topic.TopicPlan.Rejected;
 import io.argosy.broker.leader.topic.TopicPlan.Step;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicSettingsCheck;
 import io.argosy.broker.state.topic.TopicView;
@@ -184,7 +185,7 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     }
 
     /** Returns the steps that give all hosts the wanted type. A host with a compatible change in progress needs none. */
-    List<Step> changeTypeOfCopies(TopicCopy wanted, boolean isTypeRequested) {
+    List<Step> changeTypeOfCopies(TopicCopy wanted, TopicSettings requested) {
         requireNoConflictingClaim(wanted);
         requireReachable(others.unreachable());
         int levels = wanted.type() == TopicType.PRIORITY ? wanted.queueCount() : 0;
@@ -192,9 +193,18 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
         others.reports().forEach((host, report) -> {
             TopicCopy copy = report.copy().orElse(wanted);
             if (report.claims().isEmpty() && !haveSameType(copy, wanted)) {
-                if (copy.type() != wanted.type() && !isTypeRequested) {
+                if (copy.type() != wanted.type() && requested.type().isEmpty()) {
                     throw conflictWith(
                             host, "a copy of topic " + name + " is of type " + typeOf(copy) + ", so also set the type");
+                }
+                if (levels != 0
+                        && levels != copy.queueCount()
+                        && requested.queueCount().isEmpty()) {
+                    throw conflictWith(
+                            host,
+                            "a copy of topic " + name + " has " + copy.queueCount()
+                                    + " queues, and all hosts of a priority topic have the same number, so also set the number of queues to "
+                                    + Math.max(levels, copy.queueCount()) + " or more");
                 }
                 Rejection.throwIfPresent(INVALID, TopicSettingsCheck.reductionReason(name, copy.queueCount(), levels));
                 Optional<TopicType> newType =

@@ -347,8 +347,7 @@ public final class TopicRules {
         if (rules.singleHostReason(wanted).isPresent()) {
             rules.admit(wanted);
         } else {
-            steps.addAll(
-                    rules.changeTypeOfCopies(wanted, change.settings().type().isPresent()));
+            steps.addAll(rules.changeTypeOfCopies(wanted, change.settings()));
         }
     }
 

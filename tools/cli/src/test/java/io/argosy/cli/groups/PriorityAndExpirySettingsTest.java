@@ -74,6 +74,11 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
     void topicWithUnevenQueuesBecomesAPriorityTopicOnlyWithAQueueCount() throws IOException {
         runOk("topic create uneven --queues 3 --groups 2");
         run("topic alter uneven --type priority").assertErrContains("queues to 2 or more");
+        for (String brokerGroup : List.of("g1", "g2")) {
+            run("topic alter uneven --type priority --broker-group " + brokerGroup)
+                    .assertErrContains("queues to 2 or more");
+        }
+        assertThat(settingsOf("uneven")).containsExactlyInAnyOrder("normal 2 0", "normal 1 0");
         runOk("topic alter uneven --type priority --queues 2").assertErrContains("become priority levels");
         assertThat(settingsOf("uneven")).containsExactly("priority 2 0", "priority 2 0");
     }
