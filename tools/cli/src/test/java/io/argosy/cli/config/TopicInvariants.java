@@ -13,6 +13,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.topic.TopicSetting;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
@@ -34,23 +35,24 @@ final class TopicInvariants {
         return violations;
     }
 
-    /**
-     * @param draining the broker groups that are being drained
-     * @param hasMessages whether the topic had a message before the step
-     */
-    List<String> afterSuccess(TopicStep step, Set<String> draining, boolean hasMessages) {
+    /** @param hasMessages whether the topic had a message before the step */
+    List<String> afterSuccess(TopicStep step, TopicSequence.Phase phase, boolean hasMessages) {
         checkCopiesAgree();
         step.settings()
-                .forEach((setting, value) ->
-                        require(after.has(setting, value), "the command sets " + setting + " to " + value));
+                .forEach((setting, value) -> require(
+                        after.has(setting, value) && after.hasOnSomeHost(setting, value),
+                        "the command sets " + setting + " to " + value));
         if (step.intends(RESTORE)) {
             return violations;
         }
         if (!step.intends(CREATE_ANYWHERE)) {
-            checkDrain(step, draining);
+            checkDrain(step, phase.draining());
         }
         if (before.exists() && after.exists()) {
-            checkOtherSettings(step);
+            // A host that is down cannot copy the changes of the copies that are deleted meanwhile.
+            if (!Collections.disjoint(after.copies().keySet(), phase.running())) {
+                checkOtherSettings(step);
+            }
             checkPlacement(step);
             checkKeys(step, hasMessages);
         } else if (before.exists()) {

@@ -68,7 +68,8 @@ final class TopicSequence {
             violations.addAll(new TopicInvariants(current, read(phase, topics)).afterRejection());
         }
         Response real = step.command().run(/* dryRun= */ false).orElseThrow();
-        TopicSnapshot after = read(phase, topics);
+        TopicSnapshot after =
+                read(phase, topics).afterChangeOf(real.verdict() == Verdict.ACCEPTED ? step.settings() : Map.of());
         history.add("    " + real + "\n      => " + after);
 
         if (dryRun.isPresent() && !dryRun.get().code().equals(real.code())) {
@@ -79,7 +80,7 @@ final class TopicSequence {
         }
         var invariants = new TopicInvariants(current, after);
         if (real.verdict() == Verdict.ACCEPTED) {
-            violations.addAll(invariants.afterSuccess(step, phase.draining, hasMessages));
+            violations.addAll(invariants.afterSuccess(step, phase, hasMessages));
             boolean mayHaveOtherMessages = step.intends(Intent.DELETE) || step.intends(Intent.RESTORE);
             hasMessages = step.intends(Intent.SEND) || (hasMessages && !mayHaveOtherMessages);
             acceptedCount++;
@@ -116,12 +117,19 @@ final class TopicSequence {
         SortedMap<String, TopicInfo> copies = new TreeMap<>(current.copies());
         copies.keySet().removeAll(phase.running);
         copies.putAll(topics.copiesOf(topic, phase.running));
-        return new TopicSnapshot(copies);
+        return new TopicSnapshot(copies, current.partialChanges());
     }
 
-    /** Waits until all hosts have the settings that the commands have set. */
+    /** Waits until all running hosts have the settings that the commands have set. */
     void awaitSynchronized(Phase phase, StoredTopics topics) {
-        if (!violations.isEmpty() || phase.isOutage()) {
+        if (!violations.isEmpty()) {
+            return;
+        }
+        if (phase.isOutage()) {
+            require(
+                    "all running hosts get the last change",
+                    () -> read(phase, topics).haveSameLastChange(phase.running));
+            current = read(phase, topics);
             return;
         }
         Map<?, String> expected = current.settings();

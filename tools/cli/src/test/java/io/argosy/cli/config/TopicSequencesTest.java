@@ -30,8 +30,10 @@ final class TopicSequencesTest {
     private static final long FIRST_SEED = Long.getLong("argosy.firstSeed", 1);
     private static final int SEQUENCES = Integer.getInteger("argosy.sequences", LongRun.ENABLED ? 200 : 4);
 
-    /** Each of these has found a fault. */
-    private static final long[] REGRESSION_SEEDS = {111, 145, 156, 180, 211, 240, 251, 262};
+    /** Each of these has found a fault, in the product or in the expectations. */
+    private static final long[] REGRESSION_SEEDS = {
+        111, 145, 156, 180, 211, 240, 251, 262, 264243251, 264243296, 264243369
+    };
 
     /** Several sequences run at a time, because the tools wait for disks and routes. */
     private static final int THREADS = 6;

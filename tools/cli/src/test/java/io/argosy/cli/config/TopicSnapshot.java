@@ -14,11 +14,46 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 
-/** The copies of one topic at one time, by broker group. */
-record TopicSnapshot(SortedMap<String, TopicInfo> copies) {
+/**
+ * The copies of one topic at one time, by broker group.
+ *
+ * @param partialChanges the settings that commands have set by partial changes (ADR 152), which a description does not name
+ */
+record TopicSnapshot(SortedMap<String, TopicInfo> copies, Map<TopicSetting, String> partialChanges) {
 
-    static final TopicSnapshot ABSENT = new TopicSnapshot(new TreeMap<>());
+    static final TopicSnapshot ABSENT = new TopicSnapshot(new TreeMap<>(), Map.of());
+
+    /** Returns this snapshot for a command that has set these settings. */
+    TopicSnapshot afterChangeOf(Map<TopicSetting, String> changed) {
+        Map<TopicSetting, String> sum = new EnumMap<>(TopicSetting.class);
+        if (isLastChangePartial()) {
+            sum.putAll(partialChanges);
+            sum.putAll(changed);
+        }
+        return new TopicSnapshot(copies, sum);
+    }
+
+    private boolean isLastChangePartial() {
+        return latest(TopicInfo::getPartialChangeMillis) > latest(TopicInfo::getChangedMillis);
+    }
+
+    private long latest(ToLongFunction<TopicInfo> time) {
+        return copies.values().stream().mapToLong(time).max().orElse(0);
+    }
+
+    /** Returns whether each of these broker groups has the latest change that one of them has. */
+    boolean haveSameLastChange(List<String> brokerGroups) {
+        return copies.entrySet().stream()
+                        .filter(copy -> brokerGroups.contains(copy.getKey()))
+                        .map(copy -> Math.max(
+                                copy.getValue().getChangedMillis(),
+                                copy.getValue().getPartialChangeMillis()))
+                        .distinct()
+                        .count()
+                <= 1;
+    }
 
     boolean exists() {
         return !copies.isEmpty();
@@ -29,11 +64,20 @@ record TopicSnapshot(SortedMap<String, TopicInfo> copies) {
         if (!exists()) {
             return Map.of();
         }
-        return settingsOf(Collections.max(copies.values(), Comparator.comparingLong(TopicInfo::getChangedMillis)));
+        Map<TopicSetting, String> settings =
+                settingsOf(Collections.max(copies.values(), Comparator.comparingLong(TopicInfo::getChangedMillis)));
+        if (isLastChangePartial()) {
+            settings.putAll(partialChanges);
+        }
+        return settings;
     }
 
     boolean has(TopicSetting setting, String value) {
         return value.equals(settings().get(setting));
+    }
+
+    boolean hasOnSomeHost(TopicSetting setting, String value) {
+        return copies.values().stream().anyMatch(copy -> setting.textIn(copy).equals(value));
     }
 
     boolean isSynchronized() {
