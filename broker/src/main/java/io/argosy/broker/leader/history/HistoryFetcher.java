@@ -80,7 +80,7 @@ public final class HistoryFetcher implements AutoCloseable {
         }
     }
 
-    /** Limits the rate at which live files are downloaded. Callable from any thread. */
+    /** Limits the rate at which committed files are downloaded. Callable from any thread. */
     public void setBytesPerSecond(long rate) {
         bytesPerSecond = rate;
     }
@@ -102,8 +102,9 @@ public final class HistoryFetcher implements AutoCloseable {
         List<HistoryFile> missing = new ArrayList<>(status.isLeader() ? List.of() : local.missingFiles(State.STAGED));
         Optional<HistoryFile> next = missing.stream().findFirst().filter(file -> !failedFiles.remove(file.name()));
         missing.addAll(local.missingFiles(State.LIVE));
+        missing.addAll(missingFilesForBackup());
         next = next.or(() -> missing.stream()
-                .filter(file -> file.state() == State.LIVE && !failedFiles.contains(file.name()))
+                .filter(file -> file.state() != State.STAGED && !failedFiles.contains(file.name()))
                 .findFirst());
         if (next.isPresent()) {
             downloading = true;
@@ -115,6 +116,14 @@ public final class HistoryFetcher implements AutoCloseable {
             });
             retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
         }
+    }
+
+    /** The backup cannot pass the commit of a file without it, even if the file is retired. Any replica can become the leader. */
+    private List<HistoryFile> missingFilesForBackup() {
+        long backedUpIndex = state.backup().current().backedUpIndex();
+        return local.missingFiles(State.RETIRED).stream()
+                .filter(file -> file.commitIndex() > backedUpIndex)
+                .toList();
     }
 
     /** Returns the times before which each topic must be truncated if the file is lost. */
@@ -195,7 +204,7 @@ public final class HistoryFetcher implements AutoCloseable {
                     draft = target;
                     target.append(bytes.get());
                     if (target.sizeBytes() < file.name().sizeBytes()) {
-                        long pauseMillis = file.state() == State.LIVE ? 1000L * CHUNK_BYTES / bytesPerSecond : 0;
+                        long pauseMillis = file.state() == State.STAGED ? 0 : 1000L * CHUNK_BYTES / bytesPerSecond;
                         var _ = thread.scheduleAfter(pauseMillis, () -> request(source, target));
                         return;
                     }

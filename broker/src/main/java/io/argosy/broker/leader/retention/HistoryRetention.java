@@ -286,7 +286,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 new LogSegments(dependencies.log().segments()),
                 manifest,
                 queues.trimIndex(),
-                LogRetention.archivedIndex(state),
+                state.backup().current().backedUpIndex(),
                 retainedBytes,
                 unrewritable,
                 unreadable,

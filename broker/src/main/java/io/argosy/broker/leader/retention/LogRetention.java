@@ -9,7 +9,6 @@ import io.argosy.broker.leader.history.OffloadStore;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.HistoryFile;
@@ -455,7 +454,7 @@ public final class LogRetention {
         }
         lastRunMillis = now;
         lastRunUsedBytes = usedBytes;
-        long archivedIndex = archivedIndex(state);
+        long archivedIndex = state.backup().current().backedUpIndex();
         waitingForBackupSinceMillis = waitingForBackup ? waitingForBackupSinceMillis : now;
         long newestFileIndex = state.history().manifest().newestCommitIndex();
         long unarchivedFileIndex = newestFileIndex > Math.max(archivedIndex, queues.trimIndex()) ? newestFileIndex : 0;
@@ -518,11 +517,6 @@ public final class LogRetention {
                             + " 'argosy topic truncate', which also deletes current values of a compacted topic",
                     failure);
         }
-    }
-
-    static long archivedIndex(ReplicatedState state) {
-        BackupState backup = state.backup().current();
-        return backup.mode().isArchiving() ? backup.progress().archivedIndex() : Long.MAX_VALUE;
     }
 
     /** Returns the last index up to which all entries are older than the longest retention or the age limit of the log. */

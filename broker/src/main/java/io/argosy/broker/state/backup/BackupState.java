@@ -116,6 +116,11 @@ public record BackupState(
         }
     }
 
+    /** Returns the last log entry that the backup no longer needs, which is {@link Long#MAX_VALUE} without a backup. */
+    public long backedUpIndex() {
+        return mode.isArchiving() ? progress.archivedIndex() : Long.MAX_VALUE;
+    }
+
     /**
      * Returns where a new backup timeline would branch off: at the last backed-up entry of the current timeline. If
      * nothing has been written to the current timeline yet, returns that timeline's own branch point.

@@ -7,12 +7,16 @@ import io.argosy.broker.leader.history.HistoryFetcher;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
+import io.argosy.broker.state.command.ConfigureBackup;
+import io.argosy.broker.state.history.CommitHistoryFiles;
+import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -24,6 +28,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replica 1 of three downloads the files that it lacks. The first file has two chunks, and the second has one. */
 class HistoryFetcherTest extends HistoryFixture {
@@ -152,6 +158,33 @@ class HistoryFetcherTest extends HistoryFixture {
         downloads.remove().complete(null);
 
         assertComplete();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void retiredFileIsDownloadedOnlyForABackup(boolean hasBackup) throws IOException {
+        if (hasBackup) {
+            leader.commit(new ConfigureBackup(now(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
+        }
+        truncate(ledger, 0, all.size());
+        long movedIndex = leader.state.queues().movedIndex();
+        leader.commit(new CommitHistoryFiles(
+                now(),
+                leader.state.queues().trimIndex(),
+                movedIndex,
+                movedIndex,
+                List.of(),
+                List.of(small.id()),
+                Optional.empty()));
+        assertThat(leader.state.history().manifest().filesIn(HistoryFile.State.RETIRED))
+                .hasSize(1);
+        copyTo(3, small);
+        directory.delete(small);
+
+        startFetcher();
+
+        assertThat(directory.hasIntact(small)).isEqualTo(hasBackup);
+        assertThat(thread.waiting).isEmpty();
     }
 
     /** Runs tasks on the calling thread, and delayed tasks only when the test ends their pause. */

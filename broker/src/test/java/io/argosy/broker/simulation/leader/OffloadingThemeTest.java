@@ -33,6 +33,12 @@ class OffloadingThemeTest {
         seedThatHasExposedABugViolatesNoGuarantee(207_111_500);
     }
 
+    /** A new leader lacks a file that a later job has replaced, and that the backup does not have yet. */
+    @Test
+    void missingRetiredFileDoesNotStopTheBackup() {
+        seedThatHasExposedABugViolatesNoGuarantee(264_243_758);
+    }
+
     @Test
     void historiesKeepEveryGuaranteeWhileFilesAreOffloadedAndEvicted() {
         long[] seeds = LongStream.iterate(Long.getLong("argosy.firstSeed", 1), seed -> seed + 1)
