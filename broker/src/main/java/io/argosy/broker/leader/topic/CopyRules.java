@@ -197,16 +197,14 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                     throw conflictWith(
                             host, "a copy of topic " + name + " is of type " + typeOf(copy) + ", so also set the type");
                 }
-                if (levels != 0
-                        && levels != copy.queueCount()
-                        && requested.queueCount().isEmpty()) {
+                Rejection.throwIfPresent(INVALID, TopicSettingsCheck.reductionReason(name, copy.queueCount(), levels));
+                if (levels > copy.queueCount() && requested.queueCount().isEmpty()) {
                     throw conflictWith(
                             host,
                             "a copy of topic " + name + " has " + copy.queueCount()
                                     + " queues, and all hosts of a priority topic have the same number, so also set the number of queues to "
-                                    + Math.max(levels, copy.queueCount()) + " or more");
+                                    + levels + " or more");
                 }
-                Rejection.throwIfPresent(INVALID, TopicSettingsCheck.reductionReason(name, copy.queueCount(), levels));
                 Optional<TopicType> newType =
                         copy.type() == wanted.type() ? Optional.empty() : Optional.of(wanted.type());
                 steps.add(new ChangeCopy(host, newType, levels));

@@ -72,12 +72,10 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
 
     @Test
     void topicWithUnevenQueuesBecomesAPriorityTopicOnlyWithAQueueCount() throws IOException {
-        runOk("topic create uneven --queues 3 --groups 2");
+        runOk("topic create uneven --queues 2 --broker-group g1");
+        runOk("topic spread uneven --queues 1");
         run("topic alter uneven --type priority").assertErrContains("queues to 2 or more");
-        for (String brokerGroup : List.of("g1", "g2")) {
-            run("topic alter uneven --type priority --broker-group " + brokerGroup)
-                    .assertErrContains("queues to 2 or more");
-        }
+        run("topic alter uneven --type priority --broker-group g1").assertErrContains("queues to 2 or more");
         assertThat(settingsOf("uneven")).containsExactlyInAnyOrder("normal 2 0", "normal 1 0");
         runOk("topic alter uneven --type priority --queues 2").assertErrContains("become priority levels");
         assertThat(settingsOf("uneven")).containsExactly("priority 2 0", "priority 2 0");
