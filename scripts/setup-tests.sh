@@ -132,7 +132,8 @@ from_maven() {
 }
 
 setup_kafka() {
-  from_maven kafka benchmarks/peers/kafka/pom.xml
+  # The side-by-side suite has recorded this version (ApacheKafka.VERSION). The benchmarks use the POM's own.
+  from_maven kafka benchmarks/peers/kafka/pom.xml -Dkafka.version=4.3.0
 }
 
 setup_rocketmq() {

@@ -8,7 +8,7 @@
   <packaging>pom</packaging>
 
   <properties>
-    <rocketmq.version>5.5.0</rocketmq.version>
+    <rocketmq.version>5.5.1</rocketmq.version>
   </properties>
 
   <dependencies>
