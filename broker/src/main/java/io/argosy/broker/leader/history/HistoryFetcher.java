@@ -15,7 +15,6 @@ import io.argosy.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -26,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,17 +99,18 @@ public final class HistoryFetcher implements AutoCloseable {
         cancelRetry.run();
         RaftStatus status = raft.status();
         // The leader has its staged files, or is about to drop them.
-        List<HistoryFile> missing = new ArrayList<>(status.isLeader() ? List.of() : local.missingFiles(State.STAGED));
-        Optional<HistoryFile> next = missing.stream().findFirst().filter(file -> !failedFiles.remove(file.name()));
-        missing.addAll(local.missingFiles(State.LIVE));
-        missing.addAll(missingFilesForBackup());
-        next = next.or(() -> missing.stream()
-                .filter(file -> file.state() != State.STAGED && !failedFiles.contains(file.name()))
-                .findFirst());
+        List<HistoryFile> staged = status.isLeader() ? List.of() : local.missingFiles(State.STAGED);
+        List<HistoryFile> committed = missingCommittedFiles();
+        Optional<HistoryFile> next = staged.stream()
+                .findFirst()
+                .filter(file -> !failedFiles.remove(file.name()))
+                .or(() -> committed.stream()
+                        .filter(file -> !failedFiles.contains(file.name()))
+                        .findFirst());
         if (next.isPresent()) {
             downloading = true;
             new Download(next.get(), sourcesOf(status).iterator()).start();
-        } else if (!missing.isEmpty()) {
+        } else if (!staged.isEmpty() || !committed.isEmpty()) {
             cancelRetry = thread.scheduleAfter(retryMillis, () -> {
                 failedFiles.clear();
                 startNext();
@@ -119,10 +120,13 @@ public final class HistoryFetcher implements AutoCloseable {
     }
 
     /** The backup cannot pass the commit of a file without it, even if the file is retired. Any replica can become the leader. */
-    private List<HistoryFile> missingFilesForBackup() {
-        long backedUpIndex = state.backup().current().backedUpIndex();
-        return local.missingFiles(State.RETIRED).stream()
-                .filter(file -> file.commitIndex() > backedUpIndex)
+    private List<HistoryFile> missingCommittedFiles() {
+        long archivedIndex = state.backup().current().archivedIndex();
+        long trimIndex = state.queues().trimIndex();
+        return Stream.concat(
+                        local.missingFiles(State.LIVE).stream(),
+                        local.missingFiles(State.RETIRED).stream()
+                                .filter(file -> !file.isBackedUpOrInGap(archivedIndex, trimIndex)))
                 .toList();
     }
 

@@ -286,7 +286,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 new LogSegments(dependencies.log().segments()),
                 manifest,
                 queues.trimIndex(),
-                state.backup().current().backedUpIndex(),
+                state.backup().current().archivedIndex(),
                 retainedBytes,
                 unrewritable,
                 unreadable,

@@ -454,7 +454,7 @@ public final class LogRetention {
         }
         lastRunMillis = now;
         lastRunUsedBytes = usedBytes;
-        long archivedIndex = state.backup().current().backedUpIndex();
+        long archivedIndex = state.backup().current().archivedIndex();
         waitingForBackupSinceMillis = waitingForBackup ? waitingForBackupSinceMillis : now;
         long newestFileIndex = state.history().manifest().newestCommitIndex();
         long unarchivedFileIndex = newestFileIndex > Math.max(archivedIndex, queues.trimIndex()) ? newestFileIndex : 0;

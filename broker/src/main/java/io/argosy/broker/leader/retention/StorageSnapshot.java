@@ -99,11 +99,7 @@ record StorageSnapshot(
         return retainedFileBytes.getOrDefault(file.id(), 0L);
     }
 
-    /**
-     * The backup uploads a local file with the entry that made it live, so the file stays as long as that entry does. An offloaded file
-     * was uploaded before that entry, which a lost store never receives.
-     */
     boolean isBackedUpOrInGap(HistoryFile file) {
-        return file.isOffloaded() || file.commitIndex() <= Math.max(archivedIndex, trimIndex);
+        return file.isBackedUpOrInGap(archivedIndex, trimIndex);
     }
 }

@@ -117,7 +117,7 @@ public record BackupState(
     }
 
     /** Returns the last log entry that the backup no longer needs, which is {@link Long#MAX_VALUE} without a backup. */
-    public long backedUpIndex() {
+    public long archivedIndex() {
         return mode.isArchiving() ? progress.archivedIndex() : Long.MAX_VALUE;
     }
 

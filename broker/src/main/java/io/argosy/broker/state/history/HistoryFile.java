@@ -96,6 +96,14 @@ public record HistoryFile(
         return state == State.LIVE || state == State.LOST;
     }
 
+    /**
+     * The backup uploads a local file with the entry that made it live, so the file stays as long as that entry does. An offloaded file
+     * was uploaded before that entry, which a lost store never receives.
+     */
+    public boolean isBackedUpOrInGap(long archivedIndex, long trimIndex) {
+        return isOffloaded() || commitIndex <= Math.max(archivedIndex, trimIndex);
+    }
+
     HistoryFile with(State next, long nextCommitIndex) {
         return new HistoryFile(
                 name, next, nextCommitIndex, filterPosition, firstLogIndex, lastLogIndex, topics, offloadedTimes);
