@@ -201,9 +201,8 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                 if (levels > copy.queueCount() && requested.queueCount().isEmpty()) {
                     throw conflictWith(
                             host,
-                            "a copy of topic " + name + " has " + copy.queueCount()
-                                    + " queues, and all hosts of a priority topic have the same number, so also set the number of queues to "
-                                    + levels + " or more");
+                            "a copy of topic " + name + " has " + copy.queueCount() + " queues, and "
+                                    + TopicPlacementPolicy.unequalLevelsText(levels));
                 }
                 Optional<TopicType> newType =
                         copy.type() == wanted.type() ? Optional.empty() : Optional.of(wanted.type());

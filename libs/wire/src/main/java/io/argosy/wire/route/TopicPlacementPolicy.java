@@ -23,6 +23,9 @@ import java.util.stream.IntStream;
  */
 public final class TopicPlacementPolicy {
 
+    public static final String SAME_LEVELS_REASON =
+            "a priority topic must have the same number of queues (levels) in every broker group";
+
     private TopicPlacementPolicy() {}
 
     public static boolean isCompacted(CompactionSettings settings) {
@@ -62,6 +65,11 @@ public final class TopicPlacementPolicy {
                 + " is pinned, so its partitions keep their broker groups, and only 'argosy topic spread TOPIC' adds"
                 + " others. If Kafka clients no longer need it, stop them and run: argosy topic alter --unpin "
                 + ShellQuoting.quoteLastArgument(topic);
+    }
+
+    /** Explains how to make a priority topic of copies that have up to this many queues. */
+    public static String unequalLevelsText(int queueCount) {
+        return SAME_LEVELS_REASON + ": also set the number of queues to " + queueCount + " or more";
     }
 
     public static String importingText(String name, String change) {

@@ -172,7 +172,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                     desired.location() + ": topic " + desired.name() + ": type priority",
                     Feature.PRIORITY_TOPICS.level());
             if (hosts.size() > 1 && queues.isEmpty() && !canKeepQueuesAsLevels(current, hosts)) {
-                return Optional.of(TopicChangePlanner.SAME_LEVELS_REASON + ": specify queues");
+                return Optional.of(TopicPlacementPolicy.SAME_LEVELS_REASON + ": specify queues");
             }
         }
         if (TopicUpdate.usesPartitionMap(desired, current, hosts)) {

@@ -132,7 +132,7 @@ public final class TopicBrokerGroupSpreader {
         } else if (known.isPriority()) {
             CommandFailure.rejectIfPresent(
                     template.getQueueCount() != known.totalQueueCount(),
-                    TopicChangePlanner.SAME_LEVELS_REASON + ", which is " + known.totalQueueCount() + " for topic "
+                    TopicPlacementPolicy.SAME_LEVELS_REASON + ", which is " + known.totalQueueCount() + " for topic "
                             + topic);
             template.setType(TopicType.TOPIC_TYPE_PRIORITY);
         }

@@ -11,7 +11,7 @@ import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
-import io.argosy.client.internal.admin.TopicChangePlanner;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -108,7 +108,7 @@ public final class TopicCommand extends ParentCommand {
             var found = new DescribeTopic(name).run(admin, fanOut);
             if (found.topic().isPriority()
                     && Set.copyOf(found.topic().queueCounts()).size() > 1) {
-                connection.printNote("warning: " + TopicChangePlanner.SAME_LEVELS_REASON
+                connection.printNote("warning: " + TopicPlacementPolicy.SAME_LEVELS_REASON
                         + ": run 'argosy topic alter' with --queues "
                         + found.topic().totalQueueCount());
             }

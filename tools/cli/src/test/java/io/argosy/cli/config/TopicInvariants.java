@@ -50,7 +50,7 @@ final class TopicInvariants {
         }
         if (before.exists() && after.exists()) {
             // A host that is down cannot copy the changes of the copies that are deleted meanwhile.
-            if (!Collections.disjoint(after.copies().keySet(), phase.running())) {
+            if (!step.intends(DELETE) || !Collections.disjoint(after.copies().keySet(), phase.running())) {
                 checkOtherSettings(step);
             }
             checkPlacement(step);

@@ -169,7 +169,7 @@ public record CreateTopic(
         boolean priority = settings.getType() == TopicType.TOPIC_TYPE_PRIORITY;
         CommandFailure.throwUsageErrorIf(
                 priority && count > 1 && queueCount == null,
-                TopicChangePlanner.SAME_LEVELS_REASON + ": specify --queues");
+                TopicPlacementPolicy.SAME_LEVELS_REASON + ": specify --queues");
         CommandFailure.throwUsageErrorIf(
                 !priority && !pinned && queueCount != null && queueCount < count,
                 "--queues must be " + count + " or more, because each broker group needs at least one queue");

@@ -25,9 +25,6 @@ import java.util.stream.IntStream;
  */
 public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, TopicInfo> topicInfoByBrokerGroup) {
 
-    public static final String SAME_LEVELS_REASON =
-            "a priority topic must have the same number of queues (levels) in every broker group";
-
     /**
      * Returns whether this topic change may be made while a broker group is down. That broker group then copies the
      * change when it returns.
@@ -131,7 +128,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
         if (change.getType() == TopicType.TOPIC_TYPE_PRIORITY
                 && change.getQueueCount() == 0
                 && queueCounts().stream().anyMatch(count -> count != queues)) {
-            return Optional.of(SAME_LEVELS_REASON + ": also set the number of queues to " + queues + " or more");
+            return Optional.of(TopicPlacementPolicy.unequalLevelsText(queues));
         }
         return change.getQueueCount() != 0 && change.getQueueCount() < queues
                 ? Optional.of("topic " + change.getName() + " has " + queues + " queues, and queues cannot be removed")
